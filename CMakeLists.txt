@@ -128,6 +128,7 @@ cairn_library(base FOLDERS src/common src/api src/ops src/text src/system src/ke
               USES nlohmann_json::nlohmann_json PkgConfig::SODIUM OpenSSL::Crypto Threads::Threads)
 cairn_library(core FOLDERS src/paxos src/kv src/bolt src/checkpoint src/backup src/replica
               USES cairn_base PkgConfig::XXHASH)
+cairn_library(engine FOLDERS src/engine USES cairn_core)
 cairn_library(storage FOLDERS storage USES cairn_core cairn_rocksdb Threads::Threads)
 cairn_library(config FOLDERS src/config USES cairn_base COLD)  # with the headers of toml++ alone
 cairn_library(wire FOLDERS src/codec src/net/wire USES cairn_base cairn_proto PkgConfig::ZMQ)
@@ -153,7 +154,8 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS src/verifiers/ver
 configure_file(src/verifiers/verify.html.in verify.html @ONLY)
 cairn_library(client FOLDERS src/client USES cairn_wire cairn_config)
 cairn_library(load FOLDERS src/load USES cairn_client)
-cairn_library(node FOLDERS src/node USES cairn_door cairn_storage cairn_config spdlog::spdlog fmt::fmt)
+cairn_library(node FOLDERS src/node
+              USES cairn_engine cairn_door cairn_storage cairn_config spdlog::spdlog fmt::fmt)
 cairn_library(server FOLDERS src/start src/terminal src/render src/server
               USES cairn_node cairn_client PkgConfig::EDIT COLD)
 cairn_library(offline FOLDERS src/offline

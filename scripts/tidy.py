@@ -62,6 +62,7 @@ LAYERS = {
     "src/net/peers": 5,
     "src/door": 5,
     "src/client": 5,
+    "src/engine": 5.5,
     "src/load": 6,
     "src/render": 6,
     "src/node": 8,
@@ -72,7 +73,9 @@ LAYERS = {
 }
 
 PURE = ("src/common", "src/api", "src/ops", "src/paxos", "src/chain", "src/kv", "src/checkpoint", "src/backup",
-        "src/replica", "src/bolt")
+        "src/replica", "src/bolt", "src/engine")
+# Pure code includes only pure folders and these headers.
+PURE_HEADERS = ("text/", "door/door.h", "door/budget.h")
 # How a process ends is told to a person, by common alone.
 IMPURE_FILES = ("src/common/fatal.cc", "src/common/check.cc")
 IMPURE_HEADERS = re.compile(
@@ -208,6 +211,9 @@ def check_includes(root):
                 yield path, number, breach
             if pure and IMPURE_HEADERS.match(include):
                 yield path, number, f"{folder_of(path)} is pure and must not include <{include}>"
+            if (pure and not breach and target_of(include) not in (None, *PURE)
+                    and not include.startswith(PURE_HEADERS)):
+                yield path, number, f"{folder_of(path)} is pure and must not include {include}"
 
 
 def check_lengths(root):

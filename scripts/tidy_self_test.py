@@ -57,6 +57,7 @@ BAD = (
     ("libedit outside", "src/net/wire/x.h", HEAD + "#include <histedit.h>\n", 3, "libedit"),
     ("libedit twice", "src/terminal/tty.h", HEAD + "#include <histedit.h>\n", 3, "one place only"),
     ("clock in pure code", "src/paxos/x.h", HEAD + "#include <chrono>\n", 3, "is pure"),
+    ("system in the engine", "src/engine/x.h", HEAD + '#include "system/clock.h"\n', 3, "is pure"),
     ("thread in pure code", "src/kv/x.h", HEAD + "# include <thread>\n", 3, "is pure"),
     ("socket in pure code", "src/replica/x.h", HEAD + "#include <sys/socket.h>\n", 3, "is pure"),
     ("dice in pure code", "src/chain/x.h", HEAD + "#include <random>\n", 3, "is pure"),

@@ -12,7 +12,7 @@ file(GLOB sim_sources CONFIGURE_DEPENDS sim/*.cc)
 list(FILTER sim_sources EXCLUDE REGEX "(_test|main)\\.cc$")
 add_library(cairn_simulator OBJECT EXCLUDE_FROM_ALL ${sim_sources})
 target_include_directories(cairn_simulator PUBLIC ${PROJECT_SOURCE_DIR}/tests)
-target_link_libraries(cairn_simulator PUBLIC cairn_core cairn_client)
+target_link_libraries(cairn_simulator PUBLIC cairn_engine cairn_client)
 foreach(function seed_keypair detached verify_detached)  # sim/signatures.cc
   target_link_options(cairn_simulator PUBLIC -Wl,--wrap=crypto_sign_${function})
 endforeach()
@@ -58,6 +58,7 @@ cairn_test(kv cairn_core)
 cairn_test(bolt cairn_core)
 cairn_test(checkpoint cairn_core)
 cairn_test(replica cairn_core)
+cairn_test(engine cairn_engine)
 cairn_test(sim cairn_simulator)
 set_target_properties(cairn_simulator cairn_sim_test PROPERTIES
                       UNITY_BUILD_BATCH_SIZE ${large_unit_size})
@@ -144,7 +145,7 @@ endfunction()
 
 get_property(single_folders GLOBAL PROPERTY test_folders)
 cairn_suite(core FOLDERS common api ops text json system keys paxos chain backup kv bolt checkpoint
-            replica config USES cairn_core cairn_config)
+            replica engine config USES cairn_engine cairn_config)
 cairn_suite(net FOLDERS codec net door client load USES cairn_door cairn_load)
 # Without start, whose tests fork: a child lacks the threads that RocksDB started in earlier tests.
 cairn_suite(node FOLDERS node attacks offline render server terminal cli fuzz

@@ -162,7 +162,8 @@ Bridge::Ticket Bridge::Send(const CallerPtr& caller, const api::CallBody& call, 
                       .body = call,
                       .caller = caller,
                       .awaits_apply = options_.awaits_apply,
-                      .is_etcd = options_.is_etcd};
+                      .needs_authors = options_.needs_authors,
+                      .takes_large_parts = options_.takes_large_parts};
   if (side.free.empty()) {
     side.open.emplace_back();
     side.free.push_back(side.open.size() - 1);

@@ -36,7 +36,8 @@ class Bridge : public Door {
   struct Options {
     bool has_keys = false;                                 ///< Only known clients may ask.
     bool awaits_apply = false;                             ///< For all writes, as in InboundCall.
-    bool is_etcd = false;                                  ///< For all calls, as in InboundCall.
+    bool needs_authors = true;                             ///< Likewise.
+    bool takes_large_parts = false;                        ///< Likewise.
     std::size_t most_write_bytes = std::size_t{32} << 20;  ///< Of the writes that the node has.
     std::size_t most_reply_bytes = std::size_t{64}
                                    << 20;  ///< Of the replies that are not released.

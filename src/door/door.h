@@ -53,9 +53,12 @@ struct InboundCall {
   bool awaits_apply = false;
   /// The client names a block 1, and the node does not know its own yet: it may be of another cluster.
   bool may_be_astray = false;
-  /// The call is of etcd's API. Its replies cross no network as they are, so lists and events with previous
-  /// values come in parts of kLargePartBytes. Older versions need neither time nor author.
-  bool is_etcd = false;
+  /// Whether replaced values in a range need their time and author. Only the version index has those.
+  bool needs_authors = true;
+  /// The reply crosses no network as it is, so lists and events may come in parts of kLargePartBytes.
+  bool takes_large_parts = false;
+
+  [[nodiscard]] Author author() const { return caller == nullptr ? Author{} : caller->author; }
 };
 inline constexpr std::size_t kLargePartBytes = std::size_t{1} << 20;
 

@@ -69,10 +69,6 @@ class History {
   /// Requires: the view is not kPresent.
   [[nodiscard]] Result<api::RangePart> Read(const api::RangeCall& call,
                                             const PartLimits& limits = {});
-  /// The revision that an answer names if Read has said Compacted.
-  [[nodiscard]] Revision FirstAfter(const api::RangeCall& call) const {
-    return FirstReadable(*machine_, base(), call);
-  }
 
  private:
   /// A block that was read, and what it changed.

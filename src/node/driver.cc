@@ -1,11 +1,9 @@
 #include "node/driver.h"
 
 #include <algorithm>
-#include <span>
 #include <utility>
 
 #include "common/limits.h"
-#include "node/service/shares.h"
 #include "system/clock.h"
 
 namespace cairn::node {
@@ -40,60 +38,49 @@ Driver::Driver(replica::Replica* replica, storage::Ledger* ledger, net::PeerNetw
       heartbeat_during_sync_([this] { RepeatBeats(); }) {}
 
 void Driver::Turn() {
-  const auto release = [this](replica::Effects* durable) {
-    replica_->OnDurable(durable);
-    Send(durable->after_sync);
-  };
-  if (syncing_ && (background_.is_durable() || replica_->AwaitsCommit())) {
-    FinishCommit(syncing_->write);
-    release(&*syncing_);
-    syncing_.reset();
-  }
-  replica::Effects effects = replica_->TakeEffects();
-  if (effects.era) {
-    ledger_->SetEra(*effects.era);
-    peers_->SetEra(*effects.era);
-  }
-  stops_.SendWhatIsDue();
-  Send(effects.before_sync);
-  if (syncing_) {
-    RepeatBeatsIfDue();
-  } else if (IsWorthBackground(effects.write)) {
-    syncing_.emplace().write = std::exchange(effects.write, {});
-    syncing_->after_sync = std::exchange(effects.after_sync, {});
-    background_.Begin(syncing_->write, stops_.DiskDelay());
-  } else {
-    Commit(effects.write);
-    if (effects.write.base) {
-      return;
+  for (bool done = turn_.Begin(); !done; done = turn_.Resume()) {
+    if (!took_) {
+      WhileBeating([this] { took_ = background_.Finish(); });
     }
-    release(&effects);
   }
-  ApplyAndAnswer(&effects);
+  if (turn_.is_committing()) {
+    RepeatBeatsIfDue();
+  }
+  if (const auto& reason = replica_->exit_reason();
+      reason && reason->kind == replica::ExitReason::Kind::kInstalled) {
+    return;
+  }
+  replica::Effects& effects = turn_.effects();
+  Send(hooks_.on_files(&effects));
+  if (!effects.applied.empty() || !effects.sign.empty() || !effects.keep.empty()) {
+    Send(hooks_.on_history(effects));
+  }
 }
 
-void Driver::ApplyAndAnswer(replica::Effects* effects) {
+void Driver::SetEra(const Hash& era) {
+  ledger_->SetEra(era);
+  peers_->SetEra(era);
+}
+
+void Driver::BeforeApply() {
   for (const NodeId peer : peers_->peers()) {
     replica_->SetAnswerRoom(peer, peers_->AnswerRoom(peer));
   }
-  const Micros began = system::MonotonicNow();
-  replica_->Apply(effects);
-  if (!effects->applied.empty()) {
-    hooks_.on_applied(system::MonotonicNow() - began);
+  apply_began_ = system::MonotonicNow();
+}
+
+void Driver::AfterApply(const replica::Effects& effects) {
+  if (!effects.applied.empty()) {
+    hooks_.on_applied(system::MonotonicNow() - apply_began_);
   }
   hooks_.on_apply();
-  Send(effects->after_apply);
-  for (replica::LocalAnswer& answer : effects->answers) {
+}
+
+void Driver::Answer(std::vector<replica::LocalAnswer> answers) {
+  for (replica::LocalAnswer& answer : answers) {
     hooks_.on_answer(std::move(answer));
   }
-  if (!effects->answers.empty()) {
-    door_->Flush();
-  }
-  Serve(effects->serve);
-  Send(hooks_.on_files(effects));
-  if (!effects->applied.empty() || !effects->sign.empty() || !effects->keep.empty()) {
-    Send(hooks_.on_history(*effects));
-  }
+  door_->Flush();
 }
 
 void Driver::WhileBeating(const std::function<void()>& wait) {
@@ -102,14 +89,12 @@ void Driver::WhileBeating(const std::function<void()>& wait) {
   heartbeat_during_sync_.End();
 }
 
-bool Driver::IsWorthBackground(const replica::LedgerWrite& write) const {
-  return write.only_appends && (usual_commit_ >= kSlowCommit || stops_.slow_disk()) &&
-         !stops_.crashes();
-}
-
-void Driver::Commit(const replica::LedgerWrite& write) {
-  if (!write.needed) {
-    return;
+bool Driver::BeginCommit(const replica::LedgerWrite& write) {
+  is_in_background_ = write.only_appends && (usual_commit_ >= kSlowCommit || stops_.slow_disk()) &&
+                      !stops_.crashes();
+  if (is_in_background_) {
+    background_.Begin(write, stops_.DiskDelay());
+    return true;
   }
   // An injected crash waits for a vote or a block, however long the user takes to cause one.
   if (!write.is_idle) {
@@ -120,22 +105,19 @@ void Driver::Commit(const replica::LedgerWrite& write) {
     ledger_->Commit(write);
     stops_.DiskDelay()();
   });
-  NoteCommit(write, system::MonotonicNow() - began);
-  if (!write.is_idle) {
+  took_ = system::MonotonicNow() - began;
+  return false;
+}
+
+Micros Driver::EndCommit(const replica::LedgerWrite& write) {
+  const Micros took = took_ ? *took_ : background_.Finish();
+  took_.reset();
+  usual_commit_ = (7 * usual_commit_ + std::min(took, 2 * kSlowCommit)) / 8;
+  hooks_.on_commit(write, took);
+  if (!is_in_background_ && !write.is_idle) {
     stops_.AfterCommit();
   }
-}
-
-void Driver::FinishCommit(const replica::LedgerWrite& write) {
-  Micros took = 0;
-  WhileBeating([this, &took] { took = background_.Finish(); });
-  NoteCommit(write, took);
-}
-
-void Driver::NoteCommit(const replica::LedgerWrite& write, Micros took) {
-  usual_commit_ = (7 * usual_commit_ + std::min(took, 2 * kSlowCommit)) / 8;
-  replica_->NoteSync(took);
-  hooks_.on_commit(write, took);
+  return took;
 }
 
 void Driver::Send(const std::vector<replica::Outbound>& messages) {
@@ -173,28 +155,16 @@ void Driver::RepeatBeatsIfDue() {
   }
 }
 
-void Driver::Serve(const std::vector<replica::ServeBlocks>& wanted) {
-  const std::size_t room = kMostServes - serves_.size();
-  for (const replica::ServeBlocks& serve : std::span(wanted).first(std::min(wanted.size(), room))) {
-    serves_.push_back(serve);
-  }
-  if (!serves_.empty()) {
-    ServeOne(serves_.front());
-    serves_.pop_front();
-  }
-}
-
-void Driver::ServeOne(const replica::ServeBlocks& serve) {
+std::optional<paxos::Blocks> Driver::ReadBlocks(const replica::ServeBlocks& serve) {
   Result<paxos::Blocks> blocks = ReadBlocksToServe(*ledger_, serve);
   if (blocks.ok()) {
-    Send({{serve.to, std::move(blocks).value()}});
-    return;
+    return std::move(blocks).value();
   }
-  // Replies neither with blocks nor with "none": the other node asks elsewhere.
   if (blocks.status().code() != Code::kCompacted &&
       storage::HoleAt(ledger_->holes(), serve.by_hash ? serve.last : serve.from) == nullptr) {
     hooks_.on_damage(blocks.status());
   }
+  return std::nullopt;
 }
 
 }  // namespace cairn::node

@@ -1,12 +1,9 @@
 #pragma once
-// Takes the replica's effects, commits them, and only then sends messages: the one place that
-// enforces the order of R6. A message leaves this node only after the data that it rests on are on
-// the disk. Turn guarantees this; the message handlers need not.
+// Runs the engine's turn (engine/turn.h) with the real ledger and sockets, and with injected faults.
 //
 // On a slow disk, new blocks are committed in the background, one batch at a time. Reads, watches and the
 // answers for earlier blocks go on meanwhile. On a fast disk the hand-over would cost more than it saves.
 
-#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -14,6 +11,7 @@
 #include <vector>
 
 #include "door/door.h"
+#include "engine/turn.h"
 #include "net/peers/peer_network.h"
 #include "node/background_commit.h"
 #include "node/faults/stops.h"
@@ -27,7 +25,7 @@ namespace cairn::node {
 [[nodiscard]] Result<paxos::Blocks> ReadBlocksToServe(const storage::Ledger& ledger,
                                                       const replica::ServeBlocks& serve);
 
-class Driver {
+class Driver final : private engine::TurnHost {
  public:
   struct Hooks {
     /// Passes an answer on to the client that waits for it.
@@ -59,7 +57,7 @@ class Driver {
   void Turn();
   /// True if there is work that needs no further event: the caller must not sleep before the next
   /// Turn.
-  [[nodiscard]] bool HasWork() const { return replica_->HasWork() || !serves_.empty(); }
+  [[nodiscard]] bool HasWork() const { return turn_.HasWork(); }
   /// The loop must also wait for this port, and call Turn when it is ready.
   [[nodiscard]] net::Port* commit_port() { return &background_; }
   /// Runs a function that waits for the disk, and repeats the last heartbeats meanwhile.
@@ -75,17 +73,17 @@ class Driver {
     replica::Stamp stamp;
     replica::Seen seen;
   };
-  [[nodiscard]] bool IsWorthBackground(const replica::LedgerWrite& write) const;
-  void Commit(const replica::LedgerWrite& write);
-  /// Waits for the commit in the background.
-  void FinishCommit(const replica::LedgerWrite& write);
-  void NoteCommit(const replica::LedgerWrite& write, Micros took);
-  /// Applies decided blocks, and carries out the rest of the effects.
-  void ApplyAndAnswer(replica::Effects* effects);
-  void Serve(const std::vector<replica::ServeBlocks>& wanted);
-  void ServeOne(const replica::ServeBlocks& serve);
   /// All messages of one call carry the same stamp, and those to one node go out together.
-  void Send(const std::vector<replica::Outbound>& messages);
+  void Send(const std::vector<replica::Outbound>& messages) override;
+  void Answer(std::vector<replica::LocalAnswer> answers) override;
+  void SetEra(const Hash& era) override;
+  bool BeginCommit(const replica::LedgerWrite& write) override;
+  [[nodiscard]] bool IsDurable() const override { return took_ || background_.is_durable(); }
+  Micros EndCommit(const replica::LedgerWrite& write) override;
+  std::optional<paxos::Blocks> ReadBlocks(const replica::ServeBlocks& serve) override;
+  void AfterTake(const replica::Effects& /*effects*/) override { stops_.SendWhatIsDue(); }
+  void BeforeApply() override;
+  void AfterApply(const replica::Effects& effects) override;
   void RepeatBeats();
   void RepeatBeatsIfDue();
 
@@ -94,12 +92,13 @@ class Driver {
   net::PeerNetwork* peers_;
   door::Door* door_;
   Hooks hooks_;
-  std::deque<replica::ServeBlocks> serves_;  // to be read from the disk
   std::map<NodeId, Beat> beats_;
   Stops stops_;
-  std::optional<replica::Effects>
-      syncing_;  // the write in the background, and the messages that wait for it
+  engine::Turn turn_{replica_, this};  // It holds the write, so it must outlive background_.
   BackgroundCommit background_;
+  bool is_in_background_ = false;
+  std::optional<Micros> took_;  // The duration of a commit for which the loop has waited.
+  Micros apply_began_ = 0;
   Micros usual_commit_ = 0;  // how long a commit takes; a few slow ones hardly change it
   Micros repeated_at_ = 0;   // when the loop last repeated the heartbeats
   HeartbeatDuringSync heartbeat_during_sync_;  // Declared last, so that its thread ends first.

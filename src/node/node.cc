@@ -11,11 +11,11 @@
 #include "chain/block_format.h"
 #include "common/fatal.h"
 #include "common/limits.h"
+#include "engine/shares.h"
 #include "node/http.h"
 #include "node/joined_key.h"
 #include "node/observe/traffic_metrics.h"
 #include "node/observe/unheeded.h"
-#include "node/service/shares.h"
 #include "replica/lane.h"
 #include "system/clock.h"
 #include "text/text.h"
@@ -143,11 +143,12 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
 }
 
 int Node::WaitMs() const {
-  if (driver_.HasWork() || door_->OwesNow() || service_.HasWork() || checkpointer_.HasWork()) {
+  const engine::IndexKeeper& index = service_.calls().index();
+  if (driver_.HasWork() || service_.calls().HasWork() || checkpointer_.HasWork()) {
     return 0;
   }
-  if (replica_.IsBatching() || checkpointer_.sweeps() || service_.past().sweeps() ||
-      replica_.backpressure().IsActive() || service_.past().AwaitsWriter()) {
+  if (replica_.IsBatching() || checkpointer_.sweeps() || index.IsSweeping() ||
+      replica_.backpressure().IsActive() || index.AwaitsWriter()) {
     return kShortWaitMs;
   }
   if (!replica_.IsIdle() || replica_.leaving() || service_.AwaitsTicks() ||
@@ -181,9 +182,6 @@ bool Node::RunOnce(const std::vector<int>& fds) {
   const NodeId leader = replica_.LeaderHint();
   if (std::exchange(ticked_leader_, leader) != leader || replica_now_ - last_tick_ >= kTickEvery) {
     last_tick_ = replica_now_;
-    if (service_.watches() > 0) {
-      replica_.NoteWatched();
-    }
     replica_.SetFlushBehind(ledger().IsFlushBehind());
     for (const auto& [peer, at] : peers_->SlowSenders(replica_now_)) {
       replica_.transfer().NoteArriving(peer, at);
@@ -194,7 +192,8 @@ bool Node::RunOnce(const std::vector<int>& fds) {
     LearnIdentity();
     TellOfStrangers(&replica_, peers_.get());
     replica_.transfer().HoldBase(service_.backups().HoldsTheBase(last_turn_));
-    checkpointer_.Poll(last_turn_, service_.past().shrinks(), service_.past().HighestBase());
+    const engine::IndexKeeper& index = service_.calls().index();
+    checkpointer_.Poll(last_turn_, index.IsReclaiming(), index.HighestBase());
     memory_watch_.Look(last_turn_, driver_.stops().full_disk(), checkpointer_.RoomToKeep());
     if (must_restart()) {
       return called;  // the memory was given up: write and send nothing on its behalf
@@ -217,11 +216,8 @@ bool Node::RunOnce(const std::vector<int>& fds) {
     service_.AnswerQuestions();
   } while (driver_.HasWork() && ++turns < kTurnsInARow &&
            system::MonotonicNow() - now < kLongestDelay &&
-           system::ThreadTime() - began < kTurnTime);
-  // A watch that falls behind needs the index, and the space of an index below the base must come back.
-  if (replica_.IsIdle() || service_.watches() > 0 || service_.past().seeds()) {
-    service_.WorkAhead();
-  }
+           system::ThreadTime() - began < engine::kTurnTime);
+  service_.calls().WorkAhead();
   departure_.Look(now);
   trace_.Turned(now);
   const Micros took = system::ThreadTime() - began;
@@ -247,7 +243,8 @@ void Node::TakeMessages(Micros began) {
     return system::MonotonicNow() - since > share && system::ThreadTime() - began > share;
   };
   std::size_t bytes = 0;  // may be blocks, which this turn must write and apply
-  for (int i = 0; i < kMessagesATurn && bytes < kMaxBlockBytes && !time_is_up(kPeersTime); ++i) {
+  for (int i = 0; i < kMessagesATurn && bytes < kMaxBlockBytes && !time_is_up(engine::kPeersTime);
+       ++i) {
     const auto message = peers_->Next();
     if (!message) {
       break;
@@ -260,7 +257,8 @@ void Node::TakeMessages(Micros began) {
       of_etcd_->Heard(message->from, *beat, began_, replica_now_);
     }
   }
-  service_.TakeCalls(kMessagesATurn, [&] { return time_is_up(kPeersTime + kClientsTime); });
+  service_.TakeCalls(kMessagesATurn,
+                     [&] { return time_is_up(engine::kPeersTime + engine::kClientsTime); });
 }
 
 Result<std::string> Node::DoFault(const api::FaultCall& call) {
@@ -540,7 +538,7 @@ void Node::Measure(const api::ReplicaStatus& status) {
   certificates_->Poll(metrics_.get());
   const api::StatusReport report = Report();
   metrics_->Set(report);
-  of_etcd_->Set(report, {.open_writes = service_.CountOpenWrites(),
+  of_etcd_->Set(report, {.open_writes = service_.calls().CountOpenWrites(),
                          .free = memory_watch_.disk().free_bytes(),
                          .kept = checkpointer_.RoomToKeep(),
                          .revision = machine().revision(),
@@ -552,10 +550,10 @@ void Node::Measure(const api::ReplicaStatus& status) {
   };
   set(Figure::kRestoredBlocks, replica_.transfer().learner().restored());
   set(Figure::kRevision, machine().revision());
-  set(Figure::kOpenRequests, service_.open_requests());
+  set(Figure::kOpenRequests, service_.calls().open_requests());
   set(Figure::kLeases, machine().leases().all().size());
-  set(Figure::kWatches, service_.watches());
-  set(Figure::kWatchesBehind, service_.watches_behind());
+  set(Figure::kWatches, service_.calls().watches().size());
+  set(Figure::kWatchesBehind, service_.calls().watches().behind());
   SetTrafficMetrics(peers_->traffic(), door_->traffic(), metrics_.get());
   set(Figure::kDenied, service_.denied());
   set(Figure::kDroppedFromPeers, peers_->dropped());
@@ -565,7 +563,7 @@ void Node::Measure(const api::ReplicaStatus& status) {
   set(Figure::kDiskFree, memory_watch_.disk().free_bytes());
   set(Figure::kLedgerLevelZero, memory_->ledger->LevelZeroTables());
   set(Figure::kStateLevelZero, memory_->state->LevelZeroTables());
-  set(Figure::kVersionsLevelZero, service_.past().LevelZeroTables());
+  set(Figure::kVersionsLevelZero, service_.disk().IndexLevelZeroTables());
   set(Figure::kClockSkew, static_cast<double>(status.skew) / kSecond);
   set(Figure::kBackpressure, static_cast<double>(replica_.backpressure().total_wait()) / kSecond);
   set(Figure::kProofsLost, replica_.heads().lost().has_value());

@@ -23,7 +23,7 @@
 //     disk included. All blocks before it are then decided, too. A decided block never changes.
 //     A peer that knows another block as decided belongs to another cluster (one that `cairn
 //     recover` has left behind, or a copy), and is not heeded.
-// R6  Nothing leaves a node before what it depends on is durable (node/driver.h). A node applies a block
+// R6  Nothing leaves a node before what it depends on is durable (engine/turn.h). A node applies a block
 //     only when its own disk has it.
 // R7  The chain says which incarnation of a node counts: block 1 names every node's incarnation and
 //     is decided by all nodes. A node with another incarnation learns, without a vote, until a

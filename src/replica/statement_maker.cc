@@ -199,10 +199,6 @@ void StatementMaker::ScanBlock(const kv::StateMachine& machine, const StatementS
 
 Result<StatementMaker::Progress> StatementMaker::ReadEntries(const kv::StateMachine& machine,
                                                              const StatementSources& sources) {
-  if (!needs_index_ && reached_ != machine.revision()) {
-    ScanBlock(machine, sources);
-    return Progress::kMore;
-  }
   const api::RangeCall present{.from = from_, .to = statement_.question.to};
   api::RangeCall past = present;
   past.view = api::View::kAt;
@@ -211,10 +207,20 @@ Result<StatementMaker::Progress> StatementMaker::ReadEntries(const kv::StateMach
   if (Status readable = kv::CheckReadable(machine, sources.base, past); !readable.ok()) {
     return is_of_the_head_ ? Status::Unavailable(readable.message()) : readable;
   }
-  if (!needs_index_ && !kv::PrepareRange(machine, present)) {
+  if (std::optional<api::RangePart> recent = sources.recent(past)) {
+    return AddPart(*std::move(recent));
+  }
+  if (!needs_index_ && reached_ != machine.revision()) {
+    ScanBlock(machine, sources);
     return Progress::kMore;
   }
-  Result<api::RangePart> read = needs_index_ ? sources.past(past) : kv::ReadRange(machine, present);
+  api::RangePart unchanged = needs_index_ ? api::RangePart() : kv::ReadRange(machine, present);
+  // A long range may change before its later parts are read.
+  if ((needs_index_ || !unchanged.next.empty()) &&
+      sources.prefers_newer_head(past.revision, is_of_the_head_)) {
+    return Status::Unavailable("the store has changed since the head; ask again");
+  }
+  Result<api::RangePart> read = needs_index_ ? sources.past(past) : std::move(unchanged);
   if (read.status().code() == Code::kUnavailable) {
     delay_ = read.status().message();
     return Progress::kWaits;
@@ -222,7 +228,10 @@ Result<StatementMaker::Progress> StatementMaker::ReadEntries(const kv::StateMach
   if (!read.ok()) {
     return read.status();
   }
-  api::RangePart part = std::move(read).value();
+  return AddPart(std::move(read).value());
+}
+
+StatementMaker::Progress StatementMaker::AddPart(api::RangePart part) {
   for (api::Entry& entry : part.entries) {
     if (!Add(std::move(entry))) {
       return Progress::kDone;

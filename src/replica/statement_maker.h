@@ -2,8 +2,8 @@
 // Computes a statement (chain/statement.h) from this node's own blocks and state, in short steps. Nodes
 // with equal chains get equal statements, however far each has applied beyond the head.
 //
-// Entries are read from the present state if no block after the head has changed their range. Only
-// otherwise is the index of versions needed.
+// Entries are read from a recent state, or from the present state if no block after the head has changed their
+// range. Only otherwise is the index of versions needed.
 
 #include <cstddef>
 #include <cstdint>
@@ -37,6 +37,14 @@ struct StatementSources {
   /// Reads a part of a range at an earlier revision. Returns kUnavailable while the index lags.
   std::function<Result<api::RangePart>(const api::RangeCall& call)> past;
   std::function<chain::Signature(const std::string& text)> sign;
+  /// Like `past`, but it returns nothing if it would need the index.
+  std::function<std::optional<api::RangePart>(const api::RangeCall& call)> recent =
+      [](const auto&) { return std::nullopt; };
+  /// Called when `recent` lacks the revision. Returns true if it will have those of later heads: the client
+  /// should then ask again, which costs far less than building the index.
+  std::function<bool(Revision, bool is_of_the_head)> prefers_newer_head = [](Revision, bool) {
+    return false;
+  };
   /// The limits of one statement of changes, equal on all nodes. The simulator lowers them.
   std::size_t max_events = chain::kMaxStatedItems;
   std::size_t max_scanned_bytes = std::size_t{16} << 20;
@@ -66,6 +74,7 @@ class StatementMaker {
   void ScanBlock(const kv::StateMachine& machine, const StatementSources& sources);
   [[nodiscard]] Result<Progress> ReadEntries(const kv::StateMachine& machine,
                                              const StatementSources& sources);
+  Progress AddPart(api::RangePart part);
   /// Returns false if the statement is full.
   bool Add(api::Entry entry);
   [[nodiscard]] Result<Progress> ReadChanges(const kv::StateMachine& machine,

@@ -105,6 +105,7 @@ class PastAtBase {
   [[nodiscard]] const Base& base() const { return base_; }
   [[nodiscard]] VersionIndex& index() { return *index_; }
   [[nodiscard]] History& history() { return *history_; }
+  [[nodiscard]] const StateMachine& machine() const { return *machine_; }
   [[nodiscard]] const MemoryTable& table() const { return table_; }
   [[nodiscard]] MemoryTable& whole_table() { return whole_table_; }
   /// The keys of the index's rows of versions and blocks.
@@ -185,7 +186,8 @@ TEST(PastAtBaseTest, NothingPassesTheBaseEvenIfItGoesOn) {
   for (const api::View view : {api::View::kAt, api::View::kChanges}) {
     const api::RangeCall call{.view = view, .revision = first - 1, .place = 1, .goes_on = true};
     EXPECT_EQ(past.Read(call).status().code(), Code::kCompacted);
-    EXPECT_EQ(past.history().FirstAfter(call), view == api::View::kAt ? first : first + 1);
+    EXPECT_EQ(FirstReadable(past.machine(), past.history().base(), call),
+              view == api::View::kAt ? first : first + 1);
   }
   EXPECT_EQ(past.history().ChangesIn(30).status().code(), Code::kCompacted);
   const std::vector<Entry> kept = past.Read({.view = api::View::kAt, .revision = first})->entries;

@@ -77,6 +77,8 @@ class StoreModel {
     return answer;
   }
 
+  /// Adds an entry as it is, to rebuild an earlier state.
+  void Load(const api::Entry& entry) { entries_[entry.key] = entry; }
   void Skip(Revision to) { revision_ = std::max(to, revision_ + 1); }
 
   [[nodiscard]] const std::map<std::string, api::Entry>& entries() const { return entries_; }

@@ -36,6 +36,9 @@ class AnswerCheck {
                 Micros returned);
   /// A linearizable read was answered.
   void AddRead(const std::string& key, const api::Answer& answer, Micros called, Micros returned);
+  /// A transaction without writes was answered as a linearizable read.
+  void AddReadOnly(const std::string& transaction, const api::Answer& answer, Micros called,
+                   Micros returned);
   /// All pages of a range were read, at `range.revision`.
   void AddRange(const api::RangeCall& range, bool descending, std::uint64_t count,
                 std::vector<api::Entry> entries);

@@ -104,6 +104,21 @@ void AnswerCheck::AddRange(const api::RangeCall& range, bool descending, std::ui
            });
 }
 
+void AnswerCheck::AddReadOnly(const std::string& transaction, const api::Answer& answer,
+                              Micros called, Micros returned) {
+  // No key is empty, so this checks only the place of the read in the chain and in time.
+  AddRead("", {Code::kNotFound, {}, answer.slot, {}, 0, answer.revision}, called, returned);
+  AddClaim(
+      "a read-only transaction", answer.revision, [transaction, answer](const Entries& changes) {
+        kv::StoreModel model;
+        for (const api::Entry& entry : RangeOf({.revision = answer.revision}, false, changes)) {
+          model.Load(entry);
+        }
+        const auto due = model.Apply({.op = Op::kTxn, .value = transaction}, answer.slot);
+        return answer.code == due.code && answer.value == api::EncodeResult(due.result);
+      });
+}
+
 void AnswerCheck::AddScan(const ops::Query& query, const ops::Summary& found, Entries entries) {
   const auto holds = [query, found, told = std::move(entries)](const Entries& changes) {
     const ops::Shape& shape = query.shape;

@@ -80,6 +80,7 @@ class Doors::Line final : public client::Transport {
 
 Doors::Doors(World* world, std::uint64_t seed) : world_(world), random_(seed * 0x5851f42dU + 7) {
   loss_ = random_.Chance(0.5) ? 0 : 0.02;
+  etcd_share_ = random_.Chance(0.5) ? 0 : 0.7;
   for (const NodeId id : world_->all_ids()) {
     modes_[id] = Mode::kOpen;
   }
@@ -189,52 +190,24 @@ void Doors::Arrive(const std::shared_ptr<State>& line, const api::ClientCall& ca
 
 void Doors::Execute(NodeId node, const api::CallBody& body,
                     std::function<void(api::ReplyBody)> on_reply) {
-  const auto on_answer = [on_reply](const api::Answer& answer) { on_reply(answer); };
+  const bool is_like_etcd = random_.Chance(etcd_share_);
   if (const auto* write = std::get_if<api::Write>(&body)) {
-    world_->Write(node, write->request, on_answer);
-  } else if (const auto* read = std::get_if<api::Read>(&body)) {
-    world_->Read(node, read->key, on_answer);
-  } else if (const auto* range = std::get_if<api::RangeCall>(&body)) {
-    BeginRange(node, *range, on_reply);
-  } else {
-    world_->Meet(node, [node, on_reply = std::move(on_reply)](const replica::Replica& replica) {
-      api::Welcome welcome;
-      welcome.node = node;
-      welcome.cluster_name = "sim";
-      welcome.decided = replica.acceptor().log().decided();
-      welcome.leader = replica.Report().leader;
-      on_reply(welcome);
-    });
-  }
-}
-
-void Doors::BeginRange(NodeId node, const api::RangeCall& call, const OnReply& on_reply) {
-  if (!api::NeedsReadPoint(call, world_->machine(node).revision())) {
-    return ServeRange(node, call, 0, on_reply, 100);
-  }
-  world_->Read(node, "", [this, node, call, on_reply](const api::Answer& point) {
-    point.code == Code::kOk ? ServeRange(node, call, point.slot, on_reply, 100) : on_reply(point);
-  });
-}
-
-void Doors::ServeRange(NodeId node, const api::RangeCall& call, Slot point, const OnReply& on_reply,
-                       int tries) {
-  if (!world_->Up(node)) {
+    world_->Write(node, write->request, std::move(on_reply), is_like_etcd && loss_ > 0);
     return;
   }
-  if (world_->machine(node).applied() >= point && !world_->machine(node).paused()) {
-    Past& past = pasts_.try_emplace({node, world_->life(node)}, world_, node).first->second;
-    const Result<api::RangePart> part = past.Read(call, random_);
-    if (part.ok()) {
-      return on_reply(part.value());
-    }
-    const Code code = part.status().code();
-    on_reply(api::Answer{
-        code, "it can't be read", 0, {}, 0, code == Code::kCompacted ? past.FirstAfter(call) : 0});
-  } else if (tries > 0) {
-    world_->At(world_->now() + 10'000,
-               [=, this] { ServeRange(node, call, point, on_reply, tries - 1); });
+  if (const auto* range = std::get_if<api::RangeCall>(&body);
+      range != nullptr && range->wait_ms > 0 &&
+      range->revision >= world_->machine(node).revision()) {
+    on_reply = [this, on_reply](api::ReplyBody reply) {
+      if (const auto* part = std::get_if<api::RangePart>(&reply);
+          part != nullptr && part->count > 0) {
+        world_->Note(Situation::kWatchWoken);
+      }
+      on_reply(std::move(reply));
+    };
   }
+  world_->Call(node, {.address = {}, .body = body, .needs_authors = !is_like_etcd},
+               std::move(on_reply));
 }
 
 void Doors::Answer(const std::shared_ptr<State>& line, NodeId from, std::uint64_t id,

@@ -9,7 +9,6 @@
 #include <memory>
 
 #include "client/link/transport.h"
-#include "sim/past.h"
 #include "sim/random.h"
 #include "sim/world.h"
 
@@ -60,11 +59,6 @@ class Doors {
   void Execute(NodeId node, const api::CallBody& body,
                std::function<void(api::ReplyBody)> on_reply);
   using OnReply = std::function<void(api::ReplyBody)>;
-  /// Finds a read point if the call needs one, as node::Service does.
-  void BeginRange(NodeId node, const api::RangeCall& call, const OnReply& on_reply);
-  /// Replies once the node has applied `point`, unless it dies or takes too long.
-  void ServeRange(NodeId node, const api::RangeCall& call, Slot point, const OnReply& on_reply,
-                  int tries);
   void Answer(const std::shared_ptr<State>& line, NodeId from, std::uint64_t id,
               api::ReplyBody body, Micros late);
 
@@ -72,7 +66,7 @@ class Doors {
   Random random_;
   double loss_;
   std::map<NodeId, Mode> modes_;
-  std::map<std::pair<NodeId, std::uint64_t>, Past> pasts_;  // by node and life
+  double etcd_share_;  // This share of the calls has the options of etcd's API.
   bool trouble_ = false;
 };
 

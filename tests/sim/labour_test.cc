@@ -26,7 +26,7 @@ TEST(LabourTest, WhatComesWhileANodeWorksWaits) {
     const Micros asked = s.world.now();
     s.world.AskForChain(1, questions);
     bool met = false;
-    s.world.Meet(1, [&](const replica::Replica&) { met = true; });
+    s.world.Call(1, {{}, api::Hello{}}, [&](const api::ReplyBody&) { met = true; });
     EXPECT_TRUE(s.world.RunUntil([&] { return met; }, kSecond));
     return s.world.now() - asked;
   };

@@ -198,8 +198,9 @@ TEST(MembersInAClusterTest, LearnersDecideNothingConfirmNoReadAndElectNobody) {
   const Slot decided = s.world.decided();
   std::ranges::for_each(s.followers, [&s](NodeId node) { s.world.Kill(node); });
   const auto is_read = std::make_shared<bool>(false);
-  s.world.Read(s.leader, "",
-               [is_read](const api::Answer& answer) { *is_read = answer.code == Code::kOk; });
+  s.world.Call(s.leader, {{}, api::RangeCall{}}, [is_read](const api::ReplyBody& reply) {
+    *is_read = std::holds_alternative<api::RangePart>(reply);
+  });
   EXPECT_FALSE(s.Writes(s.leader, 2 * kSecond));
   EXPECT_FALSE(*is_read);
   EXPECT_FALSE(s.Wins(s.leader));

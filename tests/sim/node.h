@@ -19,7 +19,7 @@
 
 namespace cairn::sim {
 
-class Past;
+class Process;
 
 /// The statements that one process run collects.
 struct OpenStatements {
@@ -31,7 +31,6 @@ struct OpenStatements {
   };
   std::uint64_t life = 0;
   std::vector<Open> open = {};
-  std::shared_ptr<Past> past = nullptr;
 };
 
 /// The parts of an unfinished file.
@@ -50,6 +49,20 @@ struct DelayedTable final : kv::MemoryTable {
   void BeginBlock() override { has_blocked = has_blocked || is_full; }
   void EndBlock() override { is_full = is_writer_held; }
   [[nodiscard]] bool MayWait() const override { return is_full; }
+  /// Scans as if an erased entry followed each entry.
+  [[nodiscard]] std::string ScanSome(std::string_view from, std::string_view to, const Visit& visit,
+                                     const Some& how) const override {
+    std::string rest;
+    std::size_t erased = 0;
+    Scan(from, to, [&](std::string_view key, std::string_view value) {
+      const bool goes_on = visit(key, value);
+      if (goes_on && ++erased == how.most_erased) {
+        rest = api::KeyAfter(std::string(key));
+      }
+      return goes_on && rest.empty();
+    });
+    return rest;
+  }
 
   bool is_writer_held = false;
   bool is_full = false;
@@ -65,9 +78,11 @@ struct LeftState {
 struct SimulatedNode {
   explicit SimulatedNode(Disk d) : disk(std::move(d)) {}
   Disk disk;
+  kv::MemoryTable index;  // of versions
   std::unique_ptr<DelayedTable> table;
   std::unique_ptr<kv::StateMachine> machine;
   std::unique_ptr<replica::Replica> replica;
+  std::shared_ptr<Process> process;  // exists as long as `replica`
   std::unique_ptr<Startup> startup;  // never beside `replica`
   std::uint64_t life = 0;
   Micros ran_until = 0;                    // when its last replica ended
@@ -78,15 +93,17 @@ struct SimulatedNode {
   bool joins = false;        // that file has the cluster key
   bool off = false;          // there is no such machine now
   std::size_t machines = 0;
-  Slot kept = 0;             // the size of the last head that it has kept
-  Micros notice_at = 0;      // when it may next be told of its removal
-  bool lost = false;         // its disk was lost at least once
-  bool old = false;          // its disk was replaced by an old one
-  bool holes_known = false;  // this life knows that a block has rotted
+  Slot kept = 0;               // the size of the last head that it has kept
+  Micros notice_at = 0;        // when it may next be told of its removal
+  bool lost = false;           // its disk was lost at least once
+  bool old = false;            // its disk was replaced by an old one
+  bool holes_known = false;    // this life knows that a block has rotted
+  bool has_found_rot = false;  // It stops at the end of this turn.
   Micros full_until = 0;
   std::size_t reserve = 0;                               // bytes, while the disk is full
   replica::Room room = replica::Room::kFree;             // as the replica knows it
   replica::Room room_when_taken = replica::Room::kNone;  // the last block that waits for a write
+  replica::Room room_before_turn = replica::Room::kFree;
   Micros clock_offset = 0;
   Micros clock = 0;      // of the replica, when it was last read
   Micros looked_at = 0;  // the time of that reading
@@ -99,16 +116,10 @@ struct SimulatedNode {
   bool moved_out = false;          // its address is that of its copy
   bool was_leading = false;
   bool terminates = false;
-  std::optional<replica::Effects> syncing;  // a write is under way
-  std::optional<replica::Effects>
-      background;  // a write is under way, or has just ended, beside the turns
-  Micros background_until = 0;
-  bool background_is_durable = false;
-  Inbox inbox;                // waits for the write or the pause
-  Micros worked = 0;          // processor time used in this turn
-  std::size_t questions = 0;  // requests for the chain that were taken
+  bool is_in_turn = false;  // The engine runs, or waits for a commit.
+  Inbox inbox;              // waits for the write or the pause
+  Micros worked = 0;        // processor time used in this turn
   std::size_t questions_open = 0;
-  std::map<replica::Token, std::function<void(const api::Answer&)>> calls;
   std::optional<bool> kill_at_commit;  // true: before the write
   LeftState left;
   OpenStatements statements;

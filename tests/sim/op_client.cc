@@ -83,7 +83,7 @@ void OpClient::Begin(OpDriver* driver) {
   } else if (dice < 11) {
     DeleteRange(driver);
   } else if (dice < 14 || driver != drivers_.data()) {
-    Scan(driver);
+    Scan(driver, AnyQuery());
   } else {
     Watch(driver);
   }
@@ -168,6 +168,10 @@ void OpClient::Transact(OpDriver* driver) {
     api::Answer answer = op->answer();
     if (op->status().ok()) {
       answer.value = api::EncodeResult({op->succeeded(), *parts});
+      if (!driver->sent()) {
+        answers_->AddReadOnly(api::EncodeTransaction(transaction), answer, begun.called,
+                              world_->now());
+      }
     } else if (op->applied() && op->status().code() != Code::kUnavailable) {
       answer.value.clear();  // a refusal of a later read says nothing of the write
     } else {
@@ -230,8 +234,7 @@ ops::Query OpClient::AnyQuery() {
           .memory = random_.Between(1, 2000)};
 }
 
-void OpClient::Scan(OpDriver* driver) {
-  const ops::Query query = AnyQuery();
+void OpClient::Scan(OpDriver* driver, const ops::Query& query) {
   const auto op = std::make_shared<ops::Scan>(query, AnyTerms());
   const auto entries = std::make_shared<std::vector<api::Entry>>();
   const auto on_output = [this, op, entries] {
@@ -252,22 +255,32 @@ void OpClient::Scan(OpDriver* driver) {
       answers_->AddRead("", {Code::kNotFound, {}, found.slot, {}, 0, found.revision}, called,
                         world_->now());
     }
-    Schedule(driver);
+    if (stopped_ || !op->status().ok() || !found.more || entries->empty() || random_.Chance(0.3)) {
+      return Schedule(driver);
+    }
+    // Like etcd's clients, it reads the next page of the list at the same revision from any node.
+    ops::Query next = query;
+    next.from = api::KeyAfter(entries->back().key);
+    next.revision = found.revision;
+    world_->Note(Situation::kNextPageRead);
+    driver->ChangeNode();
+    Scan(driver, next);
   });
 }
 
 void OpClient::Watch(OpDriver* driver) {
+  const auto wait_ms = static_cast<std::uint32_t>(random_.Chance(0.3) ? 0 : random_.Below(150));
   const auto op = std::make_shared<ops::Watch>(ops::WatchQuery{.from = "u",
                                                                .after = position_,
                                                                .previous = random_.Chance(0.5),
                                                                .goes_on = true,
-                                                               .wait_ms = 0},
+                                                               .wait_ms = wait_ms},
                                                AnyTerms());
   const auto on_output = [this, op] {
     position_ = op->position();
     answers_->AddPrevious(op->entries(), op->previous());
     answers_->AddEvents(&watched_, position_.revision, op->entries());
-    if (op->entries().empty() || random_.Chance(0.05)) {
+    if (op->entries().empty() || stopped_ || random_.Chance(0.1)) {
       op->Cancel();
     }
   };

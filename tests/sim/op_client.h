@@ -42,7 +42,7 @@ class OpClient final : public Worker {
   void Write(OpDriver* driver);
   void Transact(OpDriver* driver);
   void DeleteRange(OpDriver* driver);
-  void Scan(OpDriver* driver);
+  void Scan(OpDriver* driver, const ops::Query& query);
   void Watch(OpDriver* driver);
   /// Tells the checks how a write has ended. `answer` has its code.
   void Wrote(const OpDriver& driver, const Begun& begun, const api::Answer& answer);

@@ -26,6 +26,7 @@ class OpDriver {
   /// Calls that are held up now never arrive.
   void DropHeld() { ++drops_; }
 
+  void ChangeNode() { node_ = AnyNode(); }
   [[nodiscard]] bool busy() const { return op_ != nullptr; }
   /// The last request of the op that was sent, fences aside.
   [[nodiscard]] const std::optional<Request>& sent() const { return sent_; }

@@ -1,13 +1,11 @@
 #include "sim/world.h"
 
 #include <algorithm>
-#include <array>
-#include <span>
 #include <utility>
 
 #include "chain/block_format.h"
 #include "common/limits.h"
-#include "node/service/shares.h"
+#include "sim/process.h"
 
 namespace cairn::sim {
 namespace {
@@ -15,8 +13,6 @@ namespace {
 constexpr Micros kTick = 10'000;
 constexpr Micros kShortWait = 1'000;
 constexpr Micros kWallStart = 1'700'000'000'000'000;
-/// A node's undo log is off, holds a few changes, or holds nearly all.
-constexpr std::array<std::size_t, 4> kUndoLimits = {0, 0, 2'000, 1'000'000};
 
 /// With it, the closure of a frequent event is small enough to need no allocation.
 std::uint32_t ShortLife(std::uint64_t life) { return static_cast<std::uint32_t>(life); }
@@ -91,12 +87,12 @@ void World::LoadState(Node& node) {
     node.table = std::move(left.table);
     node.table->is_writer_held = node.table->is_full = false;
   } else {
+    node.index = {};
     node.table = std::make_unique<DelayedTable>(node.disk.base() ? node.disk.base()->table
                                                                  : kv::MemoryTable());
   }
   node.machine = std::make_unique<kv::StateMachine>(node.table.get(), options_.max_sessions,
                                                     options_.session_rest, options_.piece_keys);
-  node.machine->SetUndoLimit(kUndoLimits.at((options_.seed + node.life) % kUndoLimits.size()));
   while (node.machine->applied() < node.disk.head().decided) {
     CAIRN_CHECK(!node.disk.IsRotten(node.machine->applied() + 1), "a replay reads no rotten block");
     node.machine->Apply(*node.disk.Read(node.machine->applied() + 1));
@@ -149,6 +145,7 @@ void World::Start(NodeId id) {
   node.replica = std::make_unique<replica::Replica>(
       options, node.disk.Recover(node.machine->signers().last, node.machine->applied()),
       node.machine.get(), now_);
+  node.process = std::make_shared<Process>(this, id);
   node.replica->transfer().SetLiveBytes(options_.live_bytes);
   node.room = replica::Room::kFree;
   TellRoom(id);
@@ -184,14 +181,15 @@ void World::Happen(NodeId id, std::function<void(replica::Replica&)> event, Shar
   Node& node = nodes_.at(id);
   const Micros cost = share == Share::kOwn ? 0 : options_.labour.Take(bytes);
   node.inbox.Add(options_.labour.none() ? Share::kOwn : share, {std::move(event), cost});
-  if (!node.syncing && now_ >= node.paused_until) {
+  if (!node.is_in_turn && now_ >= node.paused_until) {
     Turn(id);
   }
 }
 
 void World::Turn(NodeId id, const replica::Inbound* first) {
   Node& node = nodes_.at(id);
-  const replica::Room before = node.room;
+  node.is_in_turn = true;
+  node.room_before_turn = node.room;
   const auto blocks_taken = [&replica = *node.replica] {
     return std::pair(replica.acceptor().unwritten_bytes(), replica.transfer().learner().restored());
   };
@@ -202,114 +200,98 @@ void World::Turn(NodeId id, const replica::Inbound* first) {
   }
   HandleWaiting(node);
   if (blocks_taken() != taken) {
-    node.room_when_taken = std::min(before, node.room);
+    node.room_when_taken = std::min(node.room_before_turn, node.room);
   }
-  if (node.background && !FollowBackgroundCommit(id)) {
-    return;
-  }
-  node.syncing = node.replica->TakeEffects();
-  if (!TakesEra(id)) {
-    return;
-  }
-  if (!IsCopy(id)) {
-    CheckGate(id, node.syncing->write.blocks);
-  }
-  CheckBlockTimes(id, node.syncing->write.blocks);
-  if (node.syncing->write.needed) {
-    TakeFromReserve(id, std::min(before, std::exchange(node.room_when_taken, replica::Room::kNone)),
-                    node.syncing->write);
-  }
-  SayAll(id, node.syncing->before_sync);
-  if (!node.syncing->write.needed) {
-    FinishTurn(id);
-    return;
-  }
-  Micros sync = random_.Between(options_.sync_min, options_.sync_max);
-  if (now_ < node.slow_until) {
-    sync += node.slow_sync;
-    situations_.Note(Situation::kSyncTookLongWhileOthersWentOn);
-  }
-  if (!IsCopy(id)) {
-    NoteFollowersAsked(node);
-  }
-  // A node changes between the two ways, and some nodes have a fast disk throughout.
-  if (node.syncing->write.only_appends && (options_.seed + id) % 4 != 0 && random_.Chance(0.9)) {
-    return ApplyAndSpeak(id, BeginBackgroundCommit(id, sync));
-  }
-  RepeatBeats(id, sync);
-  At(now_ + std::exchange(node.worked, 0) + sync, [this, id, life = ShortLife(node.life)] {
-    if (nodes_.at(id).replica && ShortLife(nodes_.at(id).life) == life) {
-      FinishTurn(id);
-    }
-  });
+  FinishTurn(id, node.process->turn().Begin());
 }
 
-void World::FinishTurn(NodeId id) {
+bool World::Sync(NodeId id, const replica::LedgerWrite& write) {
   Node& node = nodes_.at(id);
-  if (node.syncing->write.needed && !Sync(id, node.syncing->write)) {
-    return;
+  if (node.kill_at_commit.value_or(false)) {
+    Kill(id);
+    return false;
   }
-  if (const auto& reason = node.replica->exit_reason()) {
-    switch (reason->kind) {
-      case replica::ExitReason::Kind::kInstalled:
-        node.syncing.reset();
-        return IsCopy(id) ? Kill(id) : KillFor(id, pruning_.random.Below(100'000));
-      case replica::ExitReason::Kind::kWrongState:
-        return Quarantine(id, reason->slot);
-      case replica::ExitReason::Kind::kStaleDisk:
-        return BeginAnew(id);
-    }
+  if (!IsCopy(id)) {
+    NoteWrite(node, write);
   }
-  replica::Effects effects = *std::move(node.syncing);
-  node.syncing.reset();
-  if (!node.background) {
-    node.replica->OnDurable(&effects);
+  if (write.base) {
+    CheckNewBase(id, write);
   }
-  ApplyAndSpeak(id, std::move(effects));
+  CommitWrite(id, write);
+  if (node.kill_at_commit) {
+    node.process.reset();
+    situations_.Note(Situation::kCrashBetweenSyncAndWords);
+    Kill(id);
+    return false;
+  }
+  return true;
 }
 
-void World::ApplyAndSpeak(NodeId id, replica::Effects effects) {
+void World::FinishTurn(NodeId id, bool is_done) {
   Node& node = nodes_.at(id);
-  if (!IsCopy(id)) {
-    CheckRules(id, node.background ? node.replica->DecidedOnDisk()
-                                   : node.replica->acceptor().log().decided());
-    NoteRoles(id);
+  Process& process = *node.process;
+  if (process.is_in_lost_era()) {
+    return LeaveLostEra(id);
   }
-  SayAll(id, effects.after_sync);
-  const Slot applied = node.machine->applied();
-  const std::size_t unwritten = node.replica->acceptor().unwritten_bytes();
-  node.replica->Apply(&effects);
-  if (node.replica->acceptor().unwritten_bytes() != unwritten) {
-    node.room_when_taken = node.room;  // The leader has sealed a block of its own.
+  if (!is_done && process.is_in_background()) {
+    situations_.Note(Situation::kTurnWaitedForBackgroundCommit);
   }
-  if (const auto breach = Invariants::UsedOnlyWhatIsDurable(IdOf(id), *node.replica,
-                                                            node.machine->applied(), node.disk)) {
-    return Fail(*breach);
+  if (!is_done || failure_ || Exits(id)) {
+    return;
   }
-  CheckBackpressure(id);
-  WorkOnApplied(node, applied);
-  if (node.machine->paused()) {
-    RestInABlock(id);
-  }
-  Speak(id, effects);
-  WorkOnHistory(id, effects);
-  WorkOnStatements(id);
+  const replica::Effects& effects = process.turn().effects();
   WorkOnFiles(id, effects);
+  WorkOnHistory(id, effects);
   WorkOnCheckpoints(id, effects);
-  AnswerQuestions(node);
-  if (node.replica && node.worked > 0) {
+  if (!Up(id)) {
+    return;
+  }
+  process.calls().EndTurn();
+  if (events_ % 256 == 0) {  // The index of versions mostly lags.
+    process.calls().WorkAhead();
+  }
+  WorkOnStatements(id);
+  const std::uint64_t run = node.life;
+  for (auto& [on_reply, reply] : process.door().TakeReplies()) {
+    on_reply(std::move(reply));
+  }
+  if (Up(id) && node.life == run) {
+    node.is_in_turn = false;
+    ScheduleTurn(id);
+  }
+}
+
+bool World::Exits(NodeId id) {
+  const Node& node = nodes_.at(id);
+  using ExitKind = replica::ExitReason::Kind;
+  const std::optional<replica::ExitReason>& reason = node.replica->exit_reason();
+  if (node.has_found_rot) {
+    situations_.Note(Situation::kRotFound);
+    KillFor(id, 100'000);  // The next start finds a hole.
+  } else if (!reason) {
+    return false;
+  } else if (reason->kind == ExitKind::kInstalled) {
+    IsCopy(id) ? Kill(id) : KillFor(id, pruning_.random.Below(100'000));
+  } else {
+    reason->kind == ExitKind::kWrongState ? Quarantine(id, reason->slot) : BeginAnew(id);
+  }
+  return true;
+}
+
+void World::ScheduleTurn(NodeId id) {
+  Node& node = nodes_.at(id);
+  // Time passes between the steps of long work for clients, so that blocks and faults arrive meanwhile.
+  node.worked += node.process->calls().HasWork() ? 200 : 0;
+  const bool has_work = node.process->turn().HasWork();
+  if (node.worked > 0) {
     Rest(id);
-  } else if (node.replica && hardship_.hold_max > 0 && !node.replica->HasWork()) {
+  } else if (hardship_.hold_max > 0 && !has_work) {
     Pause(id, random_.Below(hardship_.hold_max));  // other processes run
-  } else if (node.replica && (node.replica->HasWork() || !node.inbox.empty())) {
+  } else if (has_work || !node.inbox.empty()) {
     Turn(id);
-  } else if (node.replica && node.replica->IsBatching()) {
+  } else if (node.replica->IsBatching()) {
     situations_.Note(Situation::kRequestsGathered);
-    At(now_ + kShortWait, [this, id, life = node.life] {
-      if (nodes_.at(id).replica && nodes_.at(id).life == life) {
-        Happen(id, [](replica::Replica&) {});
-      }
-    });
+    WakeAt(id, now_ + kShortWait);
   }
 }
 
@@ -346,62 +328,65 @@ void World::SayAll(NodeId id, const std::vector<replica::Outbound>& messages) {
   }
 }
 
-void World::Speak(NodeId id, const replica::Effects& effects) {
+std::optional<paxos::Blocks> World::ReadBlocks(NodeId id, const replica::ServeBlocks& serve) {
   Node& node = nodes_.at(id);
-  SayAll(id, effects.after_apply);
-  const std::size_t serves = std::min(effects.serve.size(), node::kMostServes);
-  for (const replica::ServeBlocks& serve : std::span(effects.serve).first(serves)) {
-    if (serve.from < node.disk.base_slot()) {
-      continue;  // the base has moved since
-    }
-    // Like Ledger::ReadRange, which ends at the tip. Newer decided blocks may still be on their way to the disk.
-    const Slot last = serve.by_hash ? serve.last : std::min(serve.last, node.disk.head().tip);
-    const Slot count = std::min<Slot>(last + 1 - serve.from, options_.catch_up_blocks);
-    const auto slot = [&serve](Slot i) { return serve.by_hash ? serve.last - i : serve.from + i; };
-    situations_.Note(Situation::kBlocksServedFromDisk);
-    paxos::Blocks blocks{{}, serve.decided, serve.by_hash};
-    std::size_t bytes = 0;
-    for (Slot i = 0; i < count && !node.disk.IsRotten(slot(i)); ++i) {
-      bytes += blocks.blocks.emplace_back(node.disk.Read(slot(i)))->encoded.size();
-    }
-    std::ranges::sort(blocks.blocks, {}, &Block::slot);
-    node.worked += options_.labour.Read(blocks.blocks.size(), bytes);
-    const bool met_rot = node.disk.IsRotten(slot(blocks.blocks.size()));
-    SayAll(id, {{serve.to, std::move(blocks)}});
-    if (met_rot && !node.holes_known) {
-      situations_.Note(Situation::kRotFound);
-      KillFor(id, 100'000);  // its next life begins with a hole
-      return;
-    }
+  const Disk& disk = node.disk;
+  // Like Ledger::ReadRange, this ends at the tip. Newer decided blocks may still be on their way to the disk.
+  const Slot last = serve.by_hash ? serve.last : std::min(serve.last, disk.head().tip);
+  if (serve.from < disk.base_slot()) {
+    return std::nullopt;
   }
-  for (const replica::LocalAnswer& local : effects.answers) {
-    const auto call = node.calls.find(local.token);
-    if (call == node.calls.end()) {
-      Fail("a request was answered twice");
-      return;
-    }
-    const OnAnswer on_answer = std::move(call->second);
-    node.calls.erase(call);
-    if (options_.trace != nullptr) {
-      Trace("answer to call " + std::to_string(local.token) + " at " + std::to_string(id) + ": " +
-            std::string(CodeName(local.answer.code)) + ", slot " +
-            std::to_string(local.answer.slot));
-    }
-    on_answer(local.answer);
+  const Slot count = std::min<Slot>(last + 1 - serve.from, options_.catch_up_blocks);
+  const auto slot = [&serve](Slot i) { return serve.by_hash ? serve.last - i : serve.from + i; };
+  Note(Situation::kBlocksServedFromDisk);
+  paxos::Blocks blocks{{}, serve.decided, serve.by_hash};
+  std::size_t bytes = 0;
+  for (Slot i = 0; i < count && !disk.IsRotten(slot(i)); ++i) {
+    bytes += blocks.blocks.emplace_back(disk.Read(slot(i)))->encoded.size();
   }
+  std::ranges::sort(blocks.blocks, {}, &Block::slot);
+  node.worked += options_.labour.Read(blocks.blocks.size(), bytes);
+  node.has_found_rot = disk.IsRotten(slot(blocks.blocks.size())) && !node.holes_known;
+  return blocks;
 }
 
 // --- clients
 
-bool World::Write(NodeId id, const Request& request, OnAnswer on_answer) {
-  Node& node = nodes_.at(id);
-  if (!node.replica) {
+bool World::Call(NodeId id, door::InboundCall call, OnReply on_reply) {
+  if (!Up(id)) {
     return false;
   }
-  const replica::Token token = next_token_++;
-  node.calls[token] = [this, done = std::move(on_answer),
-                       decided =
-                           node.replica->acceptor().log().decided()](const api::Answer& answer) {
+  Process* const process = nodes_.at(id).process.get();
+  const auto* const write = std::get_if<api::Write>(&call.body);
+  const std::size_t bytes =
+      write != nullptr ? write->request.key.size() + write->request.value.size() : 0;
+  call.address = process->door().Open(std::move(on_reply));
+  auto take = [process, waiting = std::move(call)](replica::Replica&) mutable {
+    process->calls().Take(std::move(waiting));
+  };
+  Happen(id, std::move(take), Share::kClients, bytes);
+  return true;
+}
+
+bool World::Ask(NodeId id, api::CallBody body, OnAnswer on_answer, bool awaits_apply) {
+  return Call(id, {.address = {}, .body = std::move(body), .awaits_apply = awaits_apply},
+              [this, id, called = now_, done = std::move(on_answer)](const api::ReplyBody& reply) {
+                const auto& answer = std::get<api::Answer>(reply);
+                if (options_.trace != nullptr) {
+                  Trace("answer to the call of " + std::to_string(called) + " at " +
+                        std::to_string(id) + ": " + std::string(CodeName(answer.code)) + ", slot " +
+                        std::to_string(answer.slot));
+                }
+                done(answer);
+              });
+}
+
+bool World::Write(NodeId id, const Request& request, OnAnswer on_answer, bool awaits_apply) {
+  if (!Up(id)) {
+    return false;
+  }
+  auto check = [this, done = std::move(on_answer),
+                decided = replica(id).acceptor().log().decided()](const api::Answer& answer) {
     NoteAnswer(answer, decided);
     // Once members change, the voters of that slot may be gone. CheckVotes has counted them in time.
     if (!changes_.begun && (answer.code == Code::kOk || answer.code == Code::kNotFound)) {
@@ -417,49 +402,23 @@ bool World::Write(NodeId id, const Request& request, OnAnswer on_answer) {
     done(answer);
   };
   if (options_.trace != nullptr) {
-    Trace("call " + std::to_string(token) + " at " + std::to_string(id) + ": write " + request.key +
-          " (" + std::to_string(request.client) + ", " + std::to_string(request.sequence) + ")");
+    Trace("call at " + std::to_string(id) + ": write " + request.key + " (" +
+          std::to_string(request.client) + ", " + std::to_string(request.sequence) + ")");
   }
-  Happen(
-      id, [token, request](replica::Replica& replica) { replica.Submit(token, request); },
-      Share::kClients, request.key.size() + request.value.size());
+  Ask(id, api::Write{request}, std::move(check), awaits_apply);
   WriteAtLostEra(id, request);
   return true;
 }
 
 bool World::Read(NodeId id, const std::string& key, OnAnswer on_answer) {
-  Node& node = nodes_.at(id);
-  if (!node.replica) {
-    return false;
-  }
-  const replica::Token token = next_token_++;
-  node.calls[token] = std::move(on_answer);
-  if (node.machine->paused()) {
+  if (Up(id) && machine(id).paused()) {
     situations_.Note(Situation::kReadInAPause);
   }
-  const auto read = [token, key](replica::Replica& replica) {
-    key.empty() ? replica.FindReadPoint(token) : replica.Read(token, key);
-  };
-  Happen(id, read, Share::kClients, key.size());
-  return true;
+  return Ask(id, api::Read{key}, std::move(on_answer));
 }
 
 bool World::AskLease(NodeId id, const api::LeaseCall& lease, OnAnswer on_answer) {
-  Node& node = nodes_.at(id);
-  if (!node.replica) {
-    return false;
-  }
-  const replica::Token token = next_token_++;
-  node.calls[token] = std::move(on_answer);
-  Happen(
-      id, [token, lease](replica::Replica& replica) { replica.AskLease(token, lease); },
-      Share::kClients);
-  return true;
-}
-
-void World::Meet(NodeId id, std::function<void(const replica::Replica&)> look) {
-  Happen(
-      id, [look = std::move(look)](replica::Replica& replica) { look(replica); }, Share::kClients);
+  return Ask(id, lease, std::move(on_answer));
 }
 
 // --- looking
@@ -492,7 +451,7 @@ bool World::Converged() const {
            }
            const paxos::Log& log = node.replica->acceptor().log();
            const bool at_rest =
-               !node.syncing && !node.background && !node.replica->acceptor().changed();
+               !node.process->turn().is_committing() && !node.replica->acceptor().changed();
            return at_rest && log.tip() == log.decided() &&
                   log.tip_hash() == first.replica->acceptor().log().tip_hash() &&
                   node.machine->applied() == log.tip() && (learns || node.replica->IsVoter()) &&

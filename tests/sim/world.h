@@ -1,5 +1,5 @@
 #pragma once
-// A whole cluster on one thread: real replicas, virtual time, a network that loses, delays,
+// A whole cluster on one thread: real replicas and engines, virtual time, a network that loses, delays,
 // duplicates, reorders and cuts, and disks that keep only what was synced. One seed decides
 // everything; the same seed gives the same trace.
 //
@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "common/by_node.h"
+#include "door/door.h"
 #include "kv/table.h"
 #include "replica/lane.h"
 #include "replica/replica.h"
@@ -198,8 +199,9 @@ class World {
 
   // Clients: a call at a node; the answer comes later, or never. Returns false if the node is down.
   using OnAnswer = std::function<void(const api::Answer&)>;
-  bool Write(NodeId node, const Request& request, OnAnswer on_answer);
-  /// An empty key asks for a read point.
+  using OnReply = std::function<void(api::ReplyBody)>;
+  bool Call(NodeId node, door::InboundCall call, OnReply on_reply);
+  bool Write(NodeId node, const Request& request, OnAnswer on_answer, bool awaits_apply = false);
   bool Read(NodeId node, const std::string& key, OnAnswer on_answer);
   bool AskLease(NodeId node, const api::LeaseCall& lease, OnAnswer on_answer);
   /// These four also return false if the node's program does not know the call.
@@ -228,8 +230,6 @@ class World {
   [[nodiscard]] std::size_t QuestionsOpen(NodeId node) const {
     return nodes_.at(node).questions_open;
   }
-  /// Calls `look` with the node's replica in the node's next turn. Requires: the node is up.
-  void Meet(NodeId node, std::function<void(const replica::Replica&)> look);
 
   // Inspection.
   [[nodiscard]] bool Up(NodeId node) const { return nodes_.at(node).replica != nullptr; }
@@ -293,6 +293,8 @@ class World {
   [[nodiscard]] Revision PrunedUpTo(Revision most) const;
 
  private:
+  friend class Process;
+
   /// A copy's key in nodes_ is the node's id plus this.
   static constexpr NodeId kCopies = 10;
   [[nodiscard]] static bool IsCopy(NodeId place) { return place > kCopies; }
@@ -328,25 +330,26 @@ class World {
               std::size_t bytes = 0);
   /// `first`: a message that need not wait in the inbox.
   void Turn(NodeId id, const replica::Inbound* first = nullptr);
-  void FinishTurn(NodeId id);
-  void ApplyAndSpeak(NodeId id, replica::Effects effects);
-  /// Lets the write of this turn run beside the next turns, and returns the rest of the turn's effects.
-  replica::Effects BeginBackgroundCommit(NodeId id, Micros sync);
-  /// Tells the replica if that write has ended. False if the turn must first wait for it.
-  bool FollowBackgroundCommit(NodeId id);
+  /// `is_done`: the result of the engine's Begin or Resume.
+  void FinishTurn(NodeId id, bool is_done);
+  /// Ends the process if it can't go on. Returns true if it has ended.
+  bool Exits(NodeId id);
+  void ScheduleTurn(NodeId id);
+  /// Like Call, for a call whose reply is an api::Answer.
+  bool Ask(NodeId id, api::CallBody body, OnAnswer on_answer, bool awaits_apply = false);
   /// Makes the write durable, unless the node is to die at it. False if the node has died.
   bool Sync(NodeId id, const replica::LedgerWrite& write);
   /// Like node/heartbeat_during_sync.h.
-  void RepeatBeats(NodeId id, Micros sync);
+  void RepeatBeats(NodeId id, Micros sync, bool stops_clock);
   /// Like Node::TellOfStrangers.
   void TellReplaced(NodeId id);
   void SayAll(NodeId id, const std::vector<replica::Outbound>& messages);
-  void Speak(NodeId id, const replica::Effects& effects);
+  std::optional<paxos::Blocks> ReadBlocks(NodeId id, const replica::ServeBlocks& serve);
   void WorkOnHistory(NodeId id, const replica::Effects& effects);
   /// Now and then, a client of the node wants a statement (world_statements.cc).
   void WantStatements(NodeId id);
   void WorkOnStatements(NodeId id);
-  void ComputeStatements(NodeId id);
+  void ComputeStatements(NodeId id, const std::function<bool()>& time_is_up);
   void CheckStatement(const OpenStatements::Open& open, const chain::SignedStatement& stated);
   [[nodiscard]] OpenStatements& StatementsOf(NodeId id);
   /// Now and then, a client of the node wants a signed head.
@@ -358,9 +361,10 @@ class World {
   void Send(NodeId from, NodeId place, const replica::Outbound& message);
   /// Gives the message to the node's replica, which must refuse it if it is of another era.
   void Step(NodeId id, const replica::Inbound& inbound);
-  /// Stores the era that the node has taken in this turn, if any. False: it has joined a lost one, and
-  /// begins again with an empty disk.
-  bool TakesEra(NodeId id);
+  /// Whether the node has joined a lost era with this write.
+  [[nodiscard]] bool IsInLostEra(NodeId id, const replica::LedgerWrite& write) const;
+  /// Restarts that node with an empty disk.
+  void LeaveLostEra(NodeId id);
   /// Now and then a client's write also reaches the node's copy from a lost era.
   void WriteAtLostEra(NodeId id, const Request& request);
   /// Whether a copy of the node was empty, and so has joined the present era or may do so.
@@ -379,7 +383,6 @@ class World {
   /// Handles as many waiting events as this turn has time for.
   void HandleWaiting(Node& node);
   void WorkOnApplied(Node& node, Slot before);
-  void AnswerQuestions(Node& node);
   /// Ends the turn: the node receives nothing until its processor time has passed.
   void Rest(NodeId id);
   /// Apply has paused: calls get time to arrive, and now and then the node dies.
@@ -395,7 +398,7 @@ class World {
   void CheckBlockTimes(NodeId id, std::span<const BlockPtr> blocks);
   void NoteArrival(NodeId to, const replica::Inbound& inbound, std::uint64_t life);
   void NoteWrite(const Node& node, const replica::LedgerWrite& write);
-  void NoteFollowersAsked(const Node& node);
+  void NoteFollowersAsked(const Node& node, const replica::Effects& effects);
   void NoteRoles(NodeId id);
   void NoteAnswer(const api::Answer& answer, Slot decided_before);
   [[nodiscard]] NodeId PlaceOf(NodeId speaker, NodeId to) const;
@@ -484,7 +487,6 @@ class World {
   Micros now_ = 1'000'000;
   std::uint64_t events_ = 0;
   std::uint64_t trace_ = 0;
-  replica::Token next_token_ = 1;
   NodeId last_leader_ = 0;
   Micros led_at_ = 0;  // when the last heartbeat of a leader with a majority arrives
   std::uint64_t leader_changes_ = 0;

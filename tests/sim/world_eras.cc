@@ -66,17 +66,15 @@ void World::Step(NodeId id, const replica::Inbound& inbound) {
   }
 }
 
-bool World::TakesEra(NodeId id) {
+bool World::IsInLostEra(NodeId id, const replica::LedgerWrite& write) const {
+  if (IsCopy(id) || disk(id).era() == era_hash_) {
+    return false;
+  }
+  return !disk(id).era().IsZero() || !write.blocks.empty() || write.base;
+}
+
+void World::LeaveLostEra(NodeId id) {
   Node& node = nodes_.at(id);
-  if (node.syncing->era) {
-    node.disk.SetEra(*node.syncing->era);
-    situations_.Note(Situation::kEraTaken);
-  }
-  const bool is_empty =
-      node.disk.era().IsZero() && node.syncing->write.blocks.empty() && !node.syncing->write.base;
-  if (IsCopy(id) || is_empty || node.disk.era() == era_hash_) {
-    return true;
-  }
   // Messages of a lost era may be under way for a while after its last node has stopped.
   if (node.disk.head().tip > 0 || (healed_ && now_ > *healed_ + 5 * kSecond)) {
     Fail("D3: node " + std::to_string(id) + " has left its era");
@@ -91,7 +89,6 @@ bool World::TakesEra(NodeId id) {
   });
   node.disk = Disk(genesis_, random_.Next() | 1);
   invariants_.Forget(id);
-  return false;
 }
 
 bool World::HasTwin(NodeId id) const {
@@ -113,11 +110,7 @@ void World::WriteAtLostEra(NodeId id, const Request& request) {
     if (HasTwin(id)) {
       return;  // It would forward a second try, which the client does not know of.
     }
-    const replica::Token token = next_token_++;
-    nodes_.at(place).calls[token] = [](const api::Answer&) {};
-    Happen(
-        place, [token, request](replica::Replica& replica) { replica.Submit(token, request); },
-        Share::kClients);
+    Ask(place, api::Write{request}, [](const api::Answer&) {});
   }
 }
 

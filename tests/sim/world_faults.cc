@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/process.h"
 #include "sim/replay.h"
 #include "sim/world.h"
 
@@ -11,12 +12,11 @@ namespace cairn::sim {
 void World::Kill(NodeId id) {
   Trace("kill " + std::to_string(id));
   Node& node = nodes_.at(id);
-  if (node.syncing && node.syncing->write.needed) {
-    situations_.Note(Situation::kCrashBetweenWriteAndSync);
+  if (node.process && node.process->turn().is_committing()) {
+    situations_.Note(node.process->is_in_background() ? Situation::kCrashDuringBackgroundCommit
+                                                      : Situation::kCrashBetweenWriteAndSync);
   }
-  if (node.background) {
-    situations_.Note(Situation::kCrashDuringBackgroundCommit);
-  }
+  node.process.reset();
   if (node.machine && node.machine->paused()) {
     situations_.Note(Situation::kKilledInAPause);
   } else if (node.machine && !IsCopy(id)) {
@@ -32,15 +32,13 @@ void World::Kill(NodeId id) {
   node.replica.reset();
   node.machine.reset();
   node.table.reset();
-  node.syncing.reset();
-  node.background.reset();
+  node.is_in_turn = node.has_found_rot = false;
   node.fetching.reset();
   node.taking.reset();
   node.move_at.reset();
   node.inbox.Clear();
   node.worked = 0;
-  node.questions = node.questions_open = 0;
-  node.calls.clear();
+  node.questions_open = 0;
   node.kill_at_commit.reset();
   node.paused_until = 0;
   node.was_leading = node.terminates = false;
@@ -411,7 +409,7 @@ void World::Pause(NodeId id, Micros duration) {
 void World::WakeAt(NodeId id, Micros time) {
   At(time, [this, id, life = nodes_.at(id).life] {
     Node& woken = nodes_.at(id);
-    if (woken.replica && woken.life == life && !woken.syncing && now_ >= woken.paused_until) {
+    if (woken.replica && woken.life == life && !woken.is_in_turn && now_ >= woken.paused_until) {
       Turn(id);
     }
   });

@@ -15,16 +15,7 @@ constexpr Micros kDepartureLook = 5'000;
 }  // namespace
 
 bool World::Manage(NodeId id, const api::ManageCall& call, OnAnswer on_answer) {
-  Node& node = nodes_.at(id);
-  if (!node.replica || node.speaks < FirstToKnow(call)) {
-    return false;
-  }
-  const replica::Token token = next_token_++;
-  node.calls[token] = std::move(on_answer);
-  Happen(
-      id, [token, call](replica::Replica& replica) { replica.Manage(token, call); },
-      Share::kClients);
-  return true;
+  return speaks(id) >= FirstToKnow(call) && Ask(id, call, std::move(on_answer));
 }
 
 void World::Terminate(NodeId id, Micros down_for) {

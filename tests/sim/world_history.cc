@@ -29,9 +29,6 @@ void World::WantHead(NodeId id, bool recover) {
 }
 
 void World::WorkOnHistory(NodeId id, const replica::Effects& effects) {
-  if (!nodes_.at(id).replica) {
-    return;  // it died of what it has read
-  }
   Node& node = nodes_.at(id);
   if (replica::Heads& heads = node.replica->heads();
       heads.missing() != 0 && !node.disk.IsRotten(heads.missing())) {

@@ -31,9 +31,6 @@ void World::ServeParts(NodeId id, const replica::Effects& effects) {
 }
 
 void World::WorkOnFiles(NodeId id, const replica::Effects& effects) {
-  if (!Up(id)) {
-    return;
-  }
   ServeParts(id, effects);
   for (const replica::FileStep& step : effects.file) {
     Store(id, step);

@@ -5,8 +5,7 @@
 #include <limits>
 #include <utility>
 
-#include "common/limits.h"
-#include "node/service/shares.h"
+#include "engine/shares.h"
 #include "sim/world.h"
 
 namespace cairn::sim {
@@ -19,8 +18,8 @@ struct ShareOfATurn {
   Micros until;
 };
 constexpr std::array<ShareOfATurn, 3> kSharesOfATurn = {
-    {{Share::kPeers, node::kPeersTime},
-     {Share::kClients, node::kPeersTime + node::kClientsTime},
+    {{Share::kPeers, engine::kPeersTime},
+     {Share::kClients, engine::kPeersTime + engine::kClientsTime},
      {Share::kOwn, std::numeric_limits<Micros>::max()}}};
 constexpr Micros kLongTurn = 5'000;
 
@@ -55,23 +54,7 @@ void World::WorkOnApplied(Node& node, Slot before) {
 void World::AskForChain(NodeId id, std::size_t times) {
   for (std::size_t i = 0; i < times && nodes_.at(id).replica; ++i) {
     ++nodes_.at(id).questions_open;
-    Happen(id, [this, id](replica::Replica&) { ++nodes_.at(id).questions; }, Share::kClients);
-  }
-}
-
-/// Like Service::AnswerQuestions and Door::Pay.
-void World::AnswerQuestions(Node& node) {
-  std::size_t blocks = 0;
-  std::size_t bytes = 0;
-  while (node.questions > 0 && blocks < kMaxCatchUpBlocks && bytes < kMaxCatchUpBytes &&
-         blocks < node.disk.head().tip) {
-    bytes += node.disk.Read(++blocks)->encoded.size();
-  }
-  const Micros until = node.worked + node::kQuestionsTime;
-  while (node.questions > 0 && node.worked < until) {
-    node.worked += options_.labour.Read(blocks, bytes) + options_.labour.Say(bytes);
-    --node.questions;
-    --node.questions_open;
+    Call(id, {{}, api::ChainCall{}}, [this, id](const auto&) { --nodes_.at(id).questions_open; });
   }
 }
 

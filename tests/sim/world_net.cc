@@ -45,12 +45,8 @@ Micros World::Clock(Node& node) {
   return node.clock;
 }
 
-void World::RepeatBeats(NodeId id, Micros sync) {
-  Node& node = nodes_.at(id);
-  node.replica->NoteSync(sync);
-  if (sync <= kLongestStep) {
-    return;
-  }
+void World::RepeatBeats(NodeId id, Micros sync, bool stops_clock) {
+  const Node& node = nodes_.at(id);
   const auto at = [&](Micros after, auto action) {
     At(now_ + after, [this, id, action, life = node.life] {
       if (nodes_.at(id).replica && nodes_.at(id).life == life) {
@@ -65,7 +61,9 @@ void World::RepeatBeats(NodeId id, Micros sync) {
       }
     });
   }
-  at(sync, [sync](Node& done) { done.stood += sync - kLongestStep; });
+  if (stops_clock && sync > kLongestStep) {
+    at(sync, [sync](Node& done) { done.stood += sync - kLongestStep; });
+  }
 }
 
 void World::TellReplaced(NodeId id) {
@@ -194,7 +192,8 @@ void World::Arrive(NodeId from, NodeId to, std::uint64_t life, replica::Inbound&
   }
   NoteArrival(to, inbound, life);
   node.woken = true;
-  if (options_.labour.none() && !node.syncing && now_ >= node.paused_until && node.inbox.empty()) {
+  if (options_.labour.none() && !node.is_in_turn && now_ >= node.paused_until &&
+      node.inbox.empty()) {
     return Turn(to, &inbound);
   }
   const std::size_t bytes = replica::SizeOf(inbound.message);

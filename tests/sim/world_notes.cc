@@ -53,8 +53,8 @@ void World::NoteArrival(NodeId to, const replica::Inbound& inbound, std::uint64_
   }
 }
 
-void World::NoteFollowersAsked(const Node& node) {
-  if (HoldsBack(ids_, *node.replica, *node.syncing)) {
+void World::NoteFollowersAsked(const Node& node, const replica::Effects& effects) {
+  if (HoldsBack(ids_, *node.replica, effects)) {
     situations_.Note(Situation::kFollowerAskedLater);
   }
 }

@@ -9,6 +9,7 @@
 
 #include "kv/effects_sweep.h"
 #include "sim/describe.h"
+#include "sim/process.h"
 #include "sim/replay.h"
 #include "sim/world.h"
 
@@ -73,9 +74,6 @@ bool World::Prune(NodeId id, Slot slot, OnAnswer on_answer) {
 
 void World::WorkOnCheckpoints(NodeId id, const replica::Effects& effects) {
   Node& node = nodes_.at(id);
-  if (!node.replica) {
-    return;
-  }
   for (const Slot slot : effects.discard) {
     Discard(id, slot);
   }
@@ -87,7 +85,8 @@ void World::WorkOnCheckpoints(NodeId id, const replica::Effects& effects) {
     if (!node.move_at) {
       node.move_at = now_ + (pruning_.random.Chance(0.5) ? 0 : WorkTime(pruning_.random));
     }
-    if (now_ >= *node.move_at && !node.machine->paused()) {
+    if (now_ >= *node.move_at && !node.machine->paused() &&
+        base->slot <= node.process->calls().index().HighestBase()) {
       node.move_at.reset();
       MoveBase(id, *base);
     }

@@ -128,7 +128,11 @@ bool World::CarryOutTransfer(NodeId id) {
     transfer.OnDurable(node.disk.head(), node.disk.holes());
   }
   SayAll(id, effects.after_sync);
-  Speak(id, effects);
+  for (const replica::ServeBlocks& serve : effects.serve) {
+    if (std::optional<paxos::Blocks> blocks = ReadBlocks(id, serve)) {
+      SayAll(id, {{serve.to, *std::move(blocks)}});
+    }
+  }
   ServeParts(id, effects);
   for (const replica::FileStep& step : effects.file) {
     if (step.kind == replica::FileStep::Kind::kRepairIndex) {

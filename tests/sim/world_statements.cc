@@ -1,7 +1,7 @@
 // The statements that the nodes of a world compute and sign (replica/statements.h).
 
 #include "chain/sha256.h"
-#include "sim/past.h"
+#include "sim/process.h"
 #include "sim/world.h"
 
 namespace cairn::sim {
@@ -82,41 +82,35 @@ bool World::WantStatement(NodeId id, const chain::Question& question, OnStatemen
   return begun.has_value();
 }
 
-void World::ComputeStatements(NodeId id) {
+void World::ComputeStatements(NodeId id, const std::function<bool()>& time_is_up) {
   Node& node = nodes_.at(id);
-  const auto read_past = [&](const api::RangeCall& call) {
-    std::shared_ptr<Past>& past = StatementsOf(id).past;
-    past = past != nullptr ? past : std::make_shared<Past>(this, id);
+  if (!node.replica->statements().is_busy()) {
+    return;
+  }
+  replica::StatementSources sources = node.process->calls().reads().ForStatements(time_is_up);
+  sources.root = [&](Slot size) { return invariants_.RootOf(size, node.disk.Read(size - 1)); };
+  sources.sign = [&](const std::string& text) { return chain::Sign(node.disk.seed(), text); };
+  sources.past = [this, read = sources.past](const api::RangeCall& call) {
     Note(Situation::kStatementFromIndex);
-    return past->Read(call, statement_random_);
+    return read(call);
   };
-  const CheckpointPtr& base = node.disk.base();
-  const replica::StatementSources sources{
-      .base = base ? kv::Base{base->base.slot, base->revision} : kv::Base{},
-      .root = [&](Slot size) { return invariants_.RootOf(size, node.disk.Read(size - 1)); },
-      .block = [&](Slot slot) { return Result<BlockPtr>(node.disk.Read(slot)); },
-      .past = read_past,
-      .sign = [&](const std::string& text) { return chain::Sign(node.disk.seed(), text); },
-      .max_events = 8,
-      .max_scanned_bytes = std::size_t{32} << 10};
+  sources.max_events = 8;
+  sources.max_scanned_bytes = std::size_t{32} << 10;
   const std::string stray_row = kv::kEntryPrefix + std::string(kStrayKey);
   if (id == stray_) {
     node.table->Merge(stray_row, {.slot = 1, .revision = 1, .created = 1, .version = 1}, "stray");
   }
-  node.replica->statements().Work(sources, [this] { return statement_random_.Chance(0.05); });
+  node.replica->statements().Work(sources, time_is_up);
   if (id == stray_) {
     node.table->Erase(stray_row);
   }
 }
 
 void World::WorkOnStatements(NodeId id) {
-  if (!Up(id) || IsCopy(id) || replica(id).exit_reason()) {
+  if (IsCopy(id)) {
     return;
   }
   replica::Statements& statements = nodes_.at(id).replica->statements();
-  if (statements.is_busy()) {
-    ComputeStatements(id);
-  }
   for (const auto& [node, mismatch] : statements.mismatches()) {
     // Without a majority, the report names both nodes.
     if (!suspects_.test(node) && (mismatch.is_outvoted || !suspects_.test(id))) {

@@ -24,7 +24,11 @@ net::http::Reply RefusalByServer(const net::http::Request& request, int status,
 
 EtcdDoor::EtcdDoor(const etcd::Facts& facts, const Place& place,
                    const std::function<void(const std::string&)>& warn)
-    : ServerDoor({.has_keys = place.has_keys, .awaits_apply = true, .is_etcd = true, .warn = warn}),
+    : ServerDoor({.has_keys = place.has_keys,
+                  .awaits_apply = true,
+                  .needs_authors = false,
+                  .takes_large_parts = true,
+                  .warn = warn}),
       port_{.runner = runner(),
             .facts = facts,
             .warn = warn,

@@ -3,14 +3,14 @@
 //
 //   1 on a thread: verify the file unless it was just written, and write the archive
 //   2 wait until the state is durable beyond the file's slot, so that a start need not load the file
-//     and for an index of versions that clients need (service/past.h)
+//     and for an index of versions that clients need (engine/index_keeper.h)
 //   3 move the base: first for the readers, then by one commit of the ledger
 //   4 delete the older files; the ledger gives back the space of its blocks by itself
 //   5 erase the effects of those blocks, some rows in each turn, and wait for the ledger's space
 //   6 shrink the state's files (storage/state/state_eraser.h), or rewrite them after `cairn prune` (erasure.h)
 //
 // A crash before the commit changes nothing. After it, the next start repeats steps 4 to 6.
-// The index of versions frees its own space (service/past.h).
+// The index of versions frees its own space (engine/index_keeper.h).
 
 #include <atomic>
 #include <cstdint>
@@ -46,9 +46,9 @@ class BaseMover {
   /// Erases some rows of step 5. Call it once a turn.
   void Work();
   // Call the next three once a tick, in this order, between two turns. `now` is monotonic.
-  /// Advances steps 4 to 6, and the removal of tombstones. `index_shrinks`: Past::shrinks.
+  /// Advances steps 4 to 6, and the removal of tombstones. `index_shrinks`: IndexKeeper::IsReclaiming.
   void FreeSpace(Micros now, bool index_shrinks);
-  /// Advances steps 1 to 3. `highest`: Past::HighestBase.
+  /// Advances steps 1 to 3. `highest`: IndexKeeper::HighestBase.
   void Poll(Micros now, Slot highest);
   /// Returns how long the base has been below the agreed checkpoint, and logs why if that lasts.
   [[nodiscard]] Micros TrackWait(Micros now);

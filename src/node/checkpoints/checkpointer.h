@@ -29,8 +29,8 @@ class Checkpointer {
   /// Call it once a turn, right after Replica::Apply. Takes `serve_parts` and `file` out of the effects,
   /// and returns the parts to send now.
   [[nodiscard]] std::vector<replica::Outbound> Work(replica::Effects* effects);
-  /// Call it once a tick, between two turns. `now` is monotonic. `index_shrinks`: Past::shrinks.
-  /// `highest_base`: Past::HighestBase.
+  /// Call it once a tick, between two turns. `now` is monotonic. `index_shrinks`: IndexKeeper::IsReclaiming.
+  /// `highest_base`: IndexKeeper::HighestBase.
   void Poll(Micros now, bool index_shrinks, Slot highest_base);
 
   /// Whether peers wait for parts.

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
 
 #include "door/door.h"
@@ -36,21 +35,5 @@ class Access {
 /// else, and keep him out: that takes 2^64 tries. (A session that exists is its author's in any case, see
 /// kv/sessions.h.) Without an author it is the client's own id.
 [[nodiscard]] ClientId SessionOf(const Author& author, ClientId client);
-
-/// The piece of a range that a caller may see first. Only the range of a lease reaches beyond its prefixes.
-class VisibleRange {
- public:
-  /// Requires: the call is a RangeCall, and outlives this object.
-  explicit VisibleRange(const door::InboundCall& call);
-
-  [[nodiscard]] const api::RangeCall& range() const { return piece_ ? *piece_ : whole_; }
-  /// Makes the part that ends this piece point to the next one.
-  [[nodiscard]] api::RangePart Continued(api::RangePart part) const;
-
- private:
-  const api::RangeCall& whole_;
-  std::optional<api::RangeCall> piece_;
-  std::string rest_;  // where the next piece begins; empty: there is none
-};
 
 }  // namespace cairn::node

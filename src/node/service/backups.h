@@ -17,8 +17,8 @@
 
 #include "api/call.h"
 #include "door/door.h"
+#include "engine/shares.h"
 #include "node/durable_state.h"
-#include "node/service/shares.h"
 #include "replica/replica.h"
 
 namespace cairn::node {
@@ -37,7 +37,7 @@ class BackupPace {
 
  private:
   std::vector<door::InboundCall> postponed_;
-  SmallShare share_;
+  engine::SmallShare share_;
   Slot applied_ = 0;  // at the previous call
 };
 

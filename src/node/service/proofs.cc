@@ -179,25 +179,18 @@ bool Proofs::Take(const replica::LocalAnswer& answer, Micros now) {
 void Proofs::Serve(Micros now, const std::function<bool()>& time_is_up) {
   std::erase_if(waiting_, [&](Waiting& waiting) { return !time_is_up() && Answer(waiting, now); });
   if (replica_->statements().is_busy()) {
-    ComputeStatements(now, time_is_up);
+    ComputeStatements(time_is_up);
     std::erase_if(waiting_, [&](Waiting& waiting) {
       return waiting.statement && !time_is_up() && AddStatement(waiting, now);
     });
   }
 }
 
-void Proofs::ComputeStatements(Micros now, const std::function<bool()>& time_is_up) {
-  const auto read_block = [this](Slot slot) {
-    const BlockPtr recent = replica_->acceptor().log().At(slot);
-    return recent != nullptr ? Result<BlockPtr>(recent) : durable_->ledger->Read(slot);
-  };
-  replica_->statements().Work(
-      {.base = durable_->base->past(),
-       .root = [this](Slot size) { return durable_->history->RootAt(size); },
-       .block = read_block,
-       .past = [&](const api::RangeCall& range) { return past_->ReadAt(range, now, time_is_up); },
-       .sign = [this](const std::string& text) { return chain::Sign(durable_->seed, text); }},
-      time_is_up);
+void Proofs::ComputeStatements(const std::function<bool()>& time_is_up) {
+  replica::StatementSources sources = reads_->ForStatements(time_is_up);
+  sources.root = [this](Slot size) { return durable_->history->RootAt(size); };
+  sources.sign = [this](const std::string& text) { return chain::Sign(durable_->seed, text); };
+  replica_->statements().Work(sources, time_is_up);
 }
 
 bool Proofs::AddStatement(Waiting& waiting, Micros now) {

@@ -13,8 +13,8 @@
 
 #include "chain/proof_maker.h"
 #include "door/door.h"
+#include "engine/reads.h"
 #include "node/durable_state.h"
-#include "node/service/past.h"
 #include "replica/replica.h"
 
 namespace cairn::node {
@@ -22,8 +22,9 @@ namespace cairn::node {
 class Proofs {
  public:
   /// Owns none of the pointers.
-  Proofs(door::Door* door, replica::Replica* replica, const DurableState* durable, Past* past)
-      : door_(door), replica_(replica), durable_(durable), past_(past) {}
+  Proofs(door::Door* door, replica::Replica* replica, const DurableState* durable,
+         engine::Reads* reads)
+      : door_(door), replica_(replica), durable_(durable), reads_(reads) {}
 
   /// Takes a ReceiptCall, and reserves room for its reply. Returns the size of that.
   std::size_t BeginReceipt(const door::InboundCall& call, Micros now);
@@ -53,7 +54,7 @@ class Proofs {
   /// Takes the next step of `cairn key recover`. Returns true while the call must wait for a renewal.
   bool AwaitsRenewal(Waiting& waiting);
   void ReplyWith(const Waiting& waiting, const Result<chain::Proof>& proof);
-  void ComputeStatements(Micros now, const std::function<bool()>& time_is_up);
+  void ComputeStatements(const std::function<bool()>& time_is_up);
   /// Returns true if the call was answered. Requires: it has its proof.
   bool AddStatement(Waiting& waiting, Micros now);
   /// True if the call was answered.
@@ -66,7 +67,7 @@ class Proofs {
   door::Door* door_;
   replica::Replica* replica_;
   const DurableState* durable_;
-  Past* past_;
+  engine::Reads* reads_;
   std::vector<Waiting> waiting_;
   std::vector<BlockPtr> changes_;  // the blocks that name signers, each read once
 };

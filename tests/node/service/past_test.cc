@@ -1,4 +1,3 @@
-#include "node/service/past.h"
 
 #include <gtest/gtest.h>
 

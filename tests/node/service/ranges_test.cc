@@ -1,4 +1,3 @@
-#include "node/service/ranges.h"
 
 #include <gtest/gtest.h>
 

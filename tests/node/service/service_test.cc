@@ -8,23 +8,19 @@
 #include "api/transaction_format.h"
 #include "node/fixture.h"
 #include "system/clock.h"
+#include "tests/engine/queue_door.h"
 
 namespace cairn::node {
 namespace {
 
 /// A door whose calls and replies a test handles itself.
-class ScriptedDoor final : public door::Door {
+class ScriptedDoor final : public engine::QueueDoor {
  public:
   struct Replied {
     api::ReplyBody body;
     door::NodeFacts facts;  // as they were told before the reply
   };
 
-  [[nodiscard]] int descriptor() const override { return -1; }
-  [[nodiscard]] bool MayReceive() override { return !calls.empty(); }
-  void Look() override {}
-  void Tend() override {}
-  void StayAlive() override {}
   std::optional<door::InboundCall> Next() override {
     if (calls.empty()) {
       return std::nullopt;
@@ -36,31 +32,13 @@ class ScriptedDoor final : public door::Door {
   void Reply(const door::ReturnAddress& to, const api::ReplyBody& body) override {
     EXPECT_TRUE(replies.emplace(to.call_id, Replied{body, facts}).second) << "a second reply";
   }
-  void SetCallers(door::Callers /*callers*/, bool /*plain_links*/) override {}
-  void SetFormed(const Hash& /*block_1*/) override {}
   void SetFacts(const door::NodeFacts& now) override { facts = now; }
   void ListHurried(std::vector<door::ReturnAddress>* list) override { *list = hurried; }
-  [[nodiscard]] bool HasRoom(const door::ReturnAddress& /*to*/) const override { return true; }
-  void Await(door::ReturnAddress* /*to*/, std::size_t /*bytes*/) override {}
-  void Owe(door::InboundCall call) override { owed_.push_back(std::move(call)); }
-  void Pay(const std::function<std::size_t(door::InboundCall&)>& serve,
-           const std::function<bool()>& /*time_is_up*/) override {
-    for (door::InboundCall& call : std::exchange(owed_, {})) {
-      serve(call);
-    }
-  }
-  [[nodiscard]] bool OwesNow() const override { return !owed_.empty(); }
-  [[nodiscard]] net::Traffic traffic() const override { return {}; }
-  [[nodiscard]] std::uint64_t dropped() const override { return 0; }
-  [[nodiscard]] std::uint64_t unsent() const override { return 0; }
 
   std::deque<door::InboundCall> calls;
   std::map<std::uint64_t, Replied> replies;
   std::vector<door::ReturnAddress> hurried;
   door::NodeFacts facts;
-
- private:
-  std::vector<door::InboundCall> owed_;
 };
 
 /// The service and the replica of a cluster of one node, without a network.
@@ -189,13 +167,13 @@ TEST_F(ServiceTest, AHurriedWatchIsToldItsProgressInTheNextTurn) {
   const std::uint64_t hurried = Send(watch);
   Send(watch);
   const Revision revision = Write(Op::kPut, "other", "1").revision;
-  ASSERT_EQ(service_.watches(), 2U);
+  ASSERT_EQ(service_.calls().watches().size(), 2U);
   door_.hurried = {{.call_id = hurried}};
   Turn();
   ASSERT_TRUE(door_.replies.contains(hurried));
   EXPECT_EQ(Await<api::RangePart>(hurried).revision, revision);
   Turn();
-  EXPECT_EQ(service_.watches(), 1U);
+  EXPECT_EQ(service_.calls().watches().size(), 1U);
 }
 
 TEST_F(ServiceTest, AClientWithPrefixesSeesOnlyItsOwnKeysOfALease) {
@@ -367,7 +345,8 @@ TEST_F(ServiceTest, ReadsAndWatchesWaitForTheEndOfALongDelete) {
                                                   .view = api::View::kChanges,
                                                   .revision = before,
                                                   .wait_ms = 60'000});
-  EXPECT_TRUE(testing::Until([&] { return service_.watches() == 1; }, [&] { Turn(); }));
+  EXPECT_TRUE(
+      testing::Until([&] { return service_.calls().watches().size() == 1; }, [&] { Turn(); }));
   const std::uint64_t del =
       Send(WriteOf(Op::kTxn, "", api::EncodeTransaction({.then = {api::TxnDelete{{"k", "l"}}}})));
   ASSERT_TRUE(testing::Until([&] { return memory_.machine->paused(); }, [&] { Turn(); }));

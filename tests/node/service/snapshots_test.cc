@@ -1,4 +1,3 @@
-#include "node/service/snapshots.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
-#include "node/service/shares.h"
+#include "engine/shares.h"
 
 #include <gtest/gtest.h>
 
-namespace cairn::node {
+namespace cairn::engine {
 namespace {
 
 TEST(SharesTest, ASmallShareStaysSmallHoweverOftenTheLoopTurns) {
@@ -23,4 +23,4 @@ TEST(SharesTest, ASmallShareStaysSmallHoweverOftenTheLoopTurns) {
 }
 
 }  // namespace
-}  // namespace cairn::node
+}  // namespace cairn::engine

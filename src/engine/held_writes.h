@@ -7,7 +7,7 @@
 #include "api/answer.h"
 #include "door/door.h"
 
-namespace cairn::node {
+namespace cairn::engine {
 
 class HeldWrites {
  public:
@@ -33,4 +33,4 @@ class HeldWrites {
   std::multimap<Slot, Held> held_;  // The doors bound the number of open calls.
 };
 
-}  // namespace cairn::node
+}  // namespace cairn::engine

@@ -1,11 +1,11 @@
-#include "node/service/range_counts.h"
+#include "engine/range_counts.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "common/limits.h"
 
-namespace cairn::node {
+namespace cairn::engine {
 namespace {
 
 bool HasCacheableCount(const api::RangeCall& call) {
@@ -128,4 +128,4 @@ void RangeCounts::Insert(Span span) {
   }
 }
 
-}  // namespace cairn::node
+}  // namespace cairn::engine

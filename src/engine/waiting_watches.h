@@ -15,7 +15,7 @@
 
 #include "door/door.h"
 
-namespace cairn::node {
+namespace cairn::engine {
 
 class WaitingWatches {
  public:
@@ -55,4 +55,4 @@ class WaitingWatches {
   std::uint64_t next_serial_ = 0;
 };
 
-}  // namespace cairn::node
+}  // namespace cairn::engine

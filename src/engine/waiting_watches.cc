@@ -1,4 +1,4 @@
-#include "node/service/waiting_watches.h"
+#include "engine/waiting_watches.h"
 
 #include <algorithm>
 #include <ext/pb_ds/assoc_container.hpp>
@@ -6,7 +6,7 @@
 #include <limits>
 #include <variant>
 
-namespace cairn::node {
+namespace cairn::engine {
 namespace {
 
 auto CallIdOfWatch(const door::ReturnAddress& address) {
@@ -123,4 +123,4 @@ WaitingWatches::Calls WaitingWatches::TakeAll() {
   return TakeDue(std::numeric_limits<Micros>::max());
 }
 
-}  // namespace cairn::node
+}  // namespace cairn::engine

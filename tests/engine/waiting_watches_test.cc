@@ -1,4 +1,4 @@
-#include "node/service/waiting_watches.h"
+#include "engine/waiting_watches.h"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 
 #include "common/limits.h"
 
-namespace cairn::node {
+namespace cairn::engine {
 namespace {
 
 class WaitingWatchesTest : public ::testing::Test {
@@ -156,4 +156,4 @@ TEST_F(WaitingWatchesTest, AgreesWithALinearScan) {
 }
 
 }  // namespace
-}  // namespace cairn::node
+}  // namespace cairn::engine

@@ -15,7 +15,7 @@
 #include "api/range.h"
 #include "common/status.h"
 
-namespace cairn::node {
+namespace cairn::engine {
 
 class RangeCounts {
  public:
@@ -59,4 +59,4 @@ class RangeCounts {
   std::deque<Span> spans_;  // oldest first
 };
 
-}  // namespace cairn::node
+}  // namespace cairn::engine

@@ -7,7 +7,7 @@
 
 #include "common/types.h"
 
-namespace cairn::node {
+namespace cairn::engine {
 
 /// Microseconds that a turn may spend on taking messages from peers, and then from clients.
 inline constexpr Micros kPeersTime = 3'000;
@@ -32,4 +32,4 @@ class SmallShare {
   Micros next_ = 0;
 };
 
-}  // namespace cairn::node
+}  // namespace cairn::engine

@@ -1,8 +1,8 @@
-#include "node/service/held_writes.h"
+#include "engine/held_writes.h"
 
 #include <utility>
 
-namespace cairn::node {
+namespace cairn::engine {
 
 void HeldWrites::Hold(const door::ReturnAddress& to, api::Answer answer, Micros now) {
   const Slot slot = answer.slot;
@@ -19,4 +19,4 @@ void HeldWrites::Release(Slot applied, Micros now) {
   });
 }
 
-}  // namespace cairn::node
+}  // namespace cairn::engine

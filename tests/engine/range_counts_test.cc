@@ -1,4 +1,4 @@
-#include "node/service/range_counts.h"
+#include "engine/range_counts.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 #include "common/limits.h"
 #include "kv/range.h"
 
-namespace cairn::node {
+namespace cairn::engine {
 namespace {
 
 class RangeCountsTest : public ::testing::Test {
@@ -156,4 +156,4 @@ TEST_F(RangeCountsTest, ACachedCountDoesNotHideAnError) {
 }
 
 }  // namespace
-}  // namespace cairn::node
+}  // namespace cairn::engine

@@ -1,0 +1,104 @@
+#include "node/environment.h"
+
+#include <spdlog/spdlog.h>
+
+#include <utility>
+
+#include "common/fatal.h"
+#include "storage/directory/base.h"
+#include "storage/directory/damage.h"
+#include "storage/files/files.h"
+
+namespace cairn::node {
+namespace {
+
+constexpr char kIndexFolder[] = "versions";
+/// A node reads and verifies at least this many bytes of blocks in a microsecond.
+constexpr std::size_t kVerifiedBytesPerMicro = 128;
+
+}  // namespace
+
+Result<BlockPtr> DiskStorage::ReadBlock(Slot slot) {
+  if (BlockPtr recent = recent_(slot)) {
+    return recent;
+  }
+  return slot > 0 && slot == Base().slot ? durable_->base->Read(slot)
+                                         : durable_->ledger->Read(slot);
+}
+
+// The cost depends on the size of the block and on whether it is cached, so it is measured. If the read fails,
+// the history finds a wrong checksum and reads the whole block, which reports the damage.
+std::size_t DiskStorage::ReadBlockBytes(Slot slot, std::size_t offset, std::span<char> bytes) {
+  const Micros began = system::MonotonicNow();
+  if (const BlockPtr recent = recent_(slot); recent == nullptr) {
+    (void)durable_->ledger->ReadPart(slot, offset, bytes);
+  } else if (offset < recent->encoded.size()) {
+    recent->encoded.copy(bytes.data(), bytes.size(), offset);
+  }
+  return (1 + system::MonotonicNow() - began) * kVerifiedBytesPerMicro;
+}
+
+const kv::Base& DiskStorage::Base() {
+  if (base_.slot != durable_->base->slot()) {
+    base_ = durable_->base->past();
+  }
+  return base_;
+}
+
+Result<kv::Table*> DiskStorage::OpenIndex() {
+  if (index_ != nullptr) {
+    return index_.get();
+  }
+  const auto on_damage = [durable = durable_](const Status& damage) {
+    const auto handled = storage::HandleDamage(durable->directory.path(),
+                                               storage::DamagedPart::kVersions, damage.message());
+    if (durable->restart) {
+      durable->restart(handled.message);
+    }
+    StopNow(Status::Integrity(handled.message));
+  };
+  // The cache is small, because a row that is read is written again at once, and then is in the overlay.
+  auto table =
+      storage::State::Open(durable_->directory.path(), {.read_bytes = std::size_t{256} << 10,
+                                                        .is_scanned = true,
+                                                        .name = kIndexFolder,
+                                                        .on_damage = on_damage});
+  if (!table.ok()) {
+    return table.status();
+  }
+  index_ = std::move(table).value();
+  return index_.get();
+}
+
+Status DiskStorage::DiscardIndex() {
+  shrinker_.reset();
+  const bool is_closed = index_ == nullptr || storage::State::Close(std::exchange(index_, nullptr));
+  Status moved =
+      storage::HandleDamage(durable_->directory.path(), storage::DamagedPart::kVersions, {}).status;
+  if (moved.ok() && !is_closed && durable_->restart) {
+    durable_->restart("the old index of versions has failed, and is rebuilt");
+  }
+  return moved;
+}
+
+void DiskStorage::ReclaimIndex() {
+  if (index_ != nullptr) {
+    shrinker_ = std::make_unique<storage::StateEraser>(
+        index_.get(), storage::StateEraser::Shrink{durable_->base->get()->index()->file_bytes()});
+  } else if (const Result<bool> exists = storage::Exists(durable_->directory.Sub(kIndexFolder));
+             exists.ok() && exists.value()) {
+    deleter_.Post([directory = durable_->directory.path()] {
+      if (const Status deleted = storage::DeleteDerived(directory, kIndexFolder); !deleted.ok()) {
+        spdlog::warn("the old index of versions stays: {}", deleted.message());
+      }
+    });
+  }
+}
+
+void DiskStorage::Poll() {
+  if (shrinker_ != nullptr && shrinker_->Poll()) {
+    shrinker_.reset();
+  }
+}
+
+}  // namespace cairn::node

@@ -1,0 +1,55 @@
+#pragma once
+// The engine's clock and storage on a real machine (engine/environment.h).
+
+#include <functional>
+#include <memory>
+
+#include "engine/environment.h"
+#include "node/durable_state.h"
+#include "storage/state/state_eraser.h"
+#include "system/clock.h"
+#include "system/worker.h"
+
+namespace cairn::node {
+
+class SystemClock final : public engine::Clock {
+ public:
+  Micros Now() override { return system::MonotonicNow(); }
+  engine::TimeIsUp Limit(Micros time) override {
+    return [work = system::WorkLimit(time)]() mutable { return work.IsOver(); };
+  }
+};
+
+class DiskStorage final : public engine::Storage {
+ public:
+  /// `durable` is not owned. `recent` returns a decided block if it is in memory, and otherwise null.
+  DiskStorage(const DurableState* durable, std::function<BlockPtr(Slot)> recent)
+      : durable_(durable), recent_(std::move(recent)) {}
+
+  Result<BlockPtr> ReadBlock(Slot slot) override;
+  std::size_t ReadBlockBytes(Slot slot, std::size_t offset, std::span<char> bytes) override;
+  const kv::Base& Base() override;
+  std::unique_ptr<const kv::TableView> Snapshot() override { return durable_->state->Snapshot(); }
+  std::uint64_t SnapshotGeneration() override { return durable_->state->generation(); }
+  Result<kv::Table*> OpenIndex() override;
+  Status DiscardIndex() override;
+  void DeferIndexMerges(bool defers) override { index_->DeferMerges(defers); }
+  void ReclaimIndex() override;
+  [[nodiscard]] bool IsReclaimingIndex() const override {
+    return (shrinker_ != nullptr && !shrinker_->is_deferred()) || deleter_.IsBusy();
+  }
+
+  /// Advances the shrinking of the index. Call it in each turn.
+  void Poll();
+  [[nodiscard]] int IndexLevelZeroTables() const { return index_ ? index_->LevelZeroTables() : 0; }
+
+ private:
+  const DurableState* durable_;
+  std::function<BlockPtr(Slot)> recent_;
+  kv::Base base_;
+  std::unique_ptr<storage::State> index_;
+  std::unique_ptr<storage::StateEraser> shrinker_;
+  system::Worker deleter_;
+};
+
+}  // namespace cairn::node

@@ -1,0 +1,104 @@
+#include "sim/memory_door.h"
+
+#include <algorithm>
+#include <array>
+
+#include "common/check.h"
+
+namespace cairn::sim {
+namespace {
+
+struct SmallLimit {
+  std::size_t kv::PartLimits::* limit;
+  std::size_t most;
+  Situation crossed;
+};
+constexpr std::array<SmallLimit, 8> kSmallLimits = {{
+    {&kv::PartLimits::entries, 2, Situation::kPartEndedByEntries},
+    {&kv::PartLimits::entries, 6, Situation::kPartEndedByEntries},
+    {&kv::PartLimits::bytes, 40, Situation::kPartEndedByBytes},
+    {&kv::PartLimits::erased, 4, Situation::kPartEndedByErased},
+    {&kv::PartLimits::blocks, 4, Situation::kPartEndedByBlocks},
+    {&kv::PartLimits::block_bytes, 16'000, Situation::kPartEndedByBlockBytes},
+    {&kv::PartLimits::versions, 40, Situation::kPartEndedByVersions},
+    {&kv::PartLimits::counted_back, 4, Situation::kPartEndedByCountingBack},
+}};
+
+bool HasRest(const api::RangeCall& call, const api::RangePart& part, Revision present) {
+  return call.view == api::View::kChanges    ? part.revision < present
+         : call.view == api::View::kVersions ? part.revision != 0
+                                             : !part.next.empty();
+}
+
+/// A client drops a part that is too large, and asks for the rest of a part for ever.
+void CheckPart(const api::RangeCall& call, const api::RangePart& part,
+               const kv::PartLimits& limits) {
+  CAIRN_CHECK(part.entries.size() <= limits.entries, "a part has no more entries than its limit");
+  std::size_t bytes = 0;
+  for (const api::Entry& entry : part.entries) {
+    CAIRN_CHECK(bytes < limits.bytes, "only the last entry of a part exceeds its bytes");
+    bytes += entry.key.size() + entry.value.size();
+  }
+  CAIRN_CHECK(part.next.empty() || part.next > call.from, "a part makes progress");
+}
+
+}  // namespace
+
+door::ReturnAddress MemoryDoor::Open(World::OnReply on_reply) {
+  open_.emplace(++calls_, std::move(on_reply));
+  return {.call_id = calls_};
+}
+
+void MemoryDoor::Queue(const door::ReturnAddress& to, api::ReplyBody body) {
+  auto call = open_.extract(to.call_id);
+  CAIRN_CHECK(!call.empty(), "a call gets one reply");
+  replies_.emplace_back(std::move(call.mapped()), std::move(body));
+}
+
+void MemoryDoor::Reply(const door::ReturnAddress& to, const api::ReplyBody& body) {
+  Queue(to, body);
+}
+
+void MemoryDoor::HandOver(const door::ReturnAddress& to, api::RangePart&& part) {
+  CheckPart(*range_, part, env_->sizes.part);
+  // In a short chain of small values, no default limit ends a part.
+  const auto is_small = [](const api::Entry& entry) { return entry.value.size() < 100; };
+  if (HasRest(*range_, part, env_->machine->revision()) && range_->limit == 0 &&
+      env_->machine->applied() < 200 && std::ranges::all_of(part.entries, is_small)) {
+    world_->Note(crossed_);
+  }
+  Queue(to, std::move(part));
+}
+
+void MemoryDoor::NoteSnapshot() {
+  if (range_ != nullptr && range_->view == api::View::kAt &&
+      range_->revision < env_->machine->revision()) {
+    world_->Note(Situation::kPageRewound);
+  }
+}
+
+void MemoryDoor::Owe(door::InboundCall call) {
+  const auto is_for_chain = [](const door::InboundCall& one) {
+    return std::holds_alternative<api::ChainCall>(one.body);
+  };
+  // A real door serves its connections in turn, so a flood of calls for the chain delays no other client.
+  const auto place = is_for_chain(call) ? owed_.end() : std::ranges::find_if(owed_, is_for_chain);
+  owed_.insert(place, std::move(call));
+}
+
+void MemoryDoor::Pay(const std::function<std::size_t(door::InboundCall&)>& serve,
+                     const std::function<bool()>& time_is_up) {
+  const auto serve_in_small_parts = [&](door::InboundCall& call) {
+    kv::PartLimits& limits = env_->sizes.part = {};
+    limits.kept_bytes = random_->Chance(0.3) ? 0 : limits.kept_bytes;
+    const SmallLimit& small = kSmallLimits.at(random_->Below(kSmallLimits.size()));
+    limits.*small.limit = 1 + random_->Below(small.most);
+    crossed_ = small.crossed;
+    range_ = std::get_if<api::RangeCall>(&call.body);
+    return serve(call);
+  };
+  QueueDoor::Pay(serve_in_small_parts, time_is_up);
+  range_ = nullptr;
+}
+
+}  // namespace cairn::sim

@@ -1,0 +1,50 @@
+#pragma once
+// The door through which all clients of a simulated node reach its engine. For each range, one limit of a part
+// (kv/part_limits.h) is small by chance, so that a few keys cross each of them.
+
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "engine/environment.h"
+#include "sim/world.h"
+#include "tests/engine/queue_door.h"
+
+namespace cairn::sim {
+
+class MemoryDoor final : public engine::QueueDoor {
+ public:
+  /// Becomes the door of `env`. The pointers are not owned.
+  MemoryDoor(World* world, engine::Environment* env, Random* random)
+      : world_(world), env_(env), random_(random) {
+    env->door = this;
+  }
+
+  /// Returns the address for a new call.
+  door::ReturnAddress Open(World::OnReply on_reply);
+  /// Clients may act on the node at once, so the world delivers the replies after the turn.
+  using Replies = std::vector<std::pair<World::OnReply, api::ReplyBody>>;
+  Replies TakeReplies() { return std::exchange(replies_, {}); }
+  /// The engine has frozen its state.
+  void NoteSnapshot();
+
+  void Reply(const door::ReturnAddress& to, const api::ReplyBody& body) override;
+  void HandOver(const door::ReturnAddress& to, api::RangePart&& part) override;
+  void Owe(door::InboundCall call) override;
+  void Pay(const std::function<std::size_t(door::InboundCall&)>& serve,
+           const std::function<bool()>& time_is_up) override;
+
+ private:
+  void Queue(const door::ReturnAddress& to, api::ReplyBody body);
+
+  World* world_;
+  engine::Environment* env_;
+  Random* random_;
+  std::unordered_map<std::uint64_t, World::OnReply> open_;
+  std::uint64_t calls_ = 0;
+  Replies replies_;
+  const api::RangeCall* range_ = nullptr;  // The call that is being served.
+  Situation crossed_ = {};                 // What its small limit causes.
+};
+
+}  // namespace cairn::sim
