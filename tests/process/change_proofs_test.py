@@ -8,11 +8,20 @@ from case import ProcessTest
 from cluster import wait_until
 from statements_test import WithProofs
 from tokens_test import WithTokens
-from verifiers import judge
+from verifiers import ROOT, judge
 
 
 def events_of(changes):
     return [(item["op"], item["key"], item["value"]) for item in changes["items"]]
+
+
+class StoredChangeProof(ProcessTest):
+    def test_the_first_proof_of_changes_holds(self):
+        folder = ROOT / "tests/upgrade/statements"
+        key = (folder / "changes-cluster-key.txt").read_text().strip()
+        (verdict,) = judge([(folder / "changes.proof").read_bytes()], key)
+        self.assertEqual(events_of(verdict["changes"]), [
+            ("put", "log/1", "first"), ("put", "log/2", "second"), ("del", "log/1", None)])
 
 
 class ChangeProofs(WithProofs, ProcessTest):
