@@ -13,6 +13,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
@@ -109,18 +110,26 @@ inline Request PutRequest(Sequence sequence, const std::string& key, const std::
   return true;
 }
 
-/// Collects the output of StartUp.
+/// Collects the output of StartUp. It must outlive the result, whose threads also log to it.
 struct Said {
+  static inline std::mutex mutex;
   std::vector<std::string> lines;
   std::vector<std::string> restarts;  ///< Why the process would have restarted.
   Slot progress = 0;
 
   start::StartUpTalk Talk() {
-    return {[this](const std::string& line) { lines.push_back(line); },
+    return {[this](const std::string& line) {
+              const std::lock_guard lock(mutex);
+              lines.push_back(line);
+            },
             [this](Slot done, Slot /*all*/) { progress = done; },
-            [this](const std::string& why) { restarts.push_back(why); }};
+            [this](const std::string& why) {
+              const std::lock_guard lock(mutex);
+              restarts.push_back(why);
+            }};
   }
   [[nodiscard]] bool Has(const std::string& text) const {
+    const std::lock_guard lock(mutex);
     for (const std::string& line : lines) {
       if (line.find(text) != std::string::npos) {
         return true;
@@ -134,9 +143,10 @@ struct Said {
 inline std::optional<node::DurableState> Recall(const std::string& directory,
                                                 const config::Cluster& cluster, NodeId node = 1,
                                                 Said* said = nullptr) {
-  Said unheard;
+  const auto ignore = [](const auto&...) {};
   auto memory =
-      start::StartUp(directory, cluster, node, (said == nullptr ? unheard : *said).Talk());
+      start::StartUp(directory, cluster, node,
+                     said != nullptr ? said->Talk() : start::StartUpTalk{ignore, ignore, ignore});
   EXPECT_TRUE(memory.ok()) << memory.status().message();
   if (!memory.ok()) {
     return std::nullopt;

@@ -2,6 +2,7 @@
 // environment gives: nothing is moved or lost, and the same start succeeds when the cause is gone.
 // A run tries every so many calls; with CAIRN_EXHAUSTIVE set, all of them with all errors.
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -35,17 +36,24 @@ enum Outcome : int { kStarted = 0, kRefused = 1, kWrongCode = 2, kWrongContent =
 
 class EnvironmentTest : public ::testing::Test {
  protected:
-  /// All that opens a database runs in a child: a process with threads can't be forked.
-  static int InChild(const std::function<int()>& work) {
+  /// All that opens a database runs in a child: a process with threads can't be forked. The child's
+  /// output goes to a file, which Output returns.
+  int InChild(const std::function<int()>& work) {
     std::cout << std::flush;
     const pid_t child = ::fork();
     if (child == 0) {
-      ::_exit(work());
+      const int output = ::creat(dir_.Sub("output").c_str(), 0600);
+      ::dup2(output, STDOUT_FILENO);
+      ::dup2(output, STDERR_FILENO);
+      // GoogleTest would catch an exception, and run the remaining tests in the child.
+      [&]() noexcept { ::_exit(work()); }();
     }
     int status = 0;
     EXPECT_EQ(::waitpid(child, &status, 0), child);
     return WIFEXITED(status) ? WEXITSTATUS(status) : kAtStake + WTERMSIG(status);
   }
+
+  [[nodiscard]] std::string Output() const { return "\n" + storage::ReadFile(dir_.Sub("output")); }
 
   /// Tables, a log with blocks in it, some not decided, large ones in files of their own, and a state.
   int Make() {
@@ -66,7 +74,9 @@ class EnvironmentTest : public ::testing::Test {
 
   int Start(const std::string& directory) {
     Said said;
-    const auto memory = StartUp(directory, cluster_, 1, said.Talk());
+    StartUpTalk talk = said.Talk();
+    talk.say = [](const std::string& line) { std::cerr << line + "\n"; };
+    const auto memory = StartUp(directory, cluster_, 1, talk);
     const std::string first = FirstRefused();
     (void)RefuseNothing();
     if (!memory.ok()) {
@@ -97,15 +107,15 @@ class EnvironmentTest : public ::testing::Test {
     });
     const std::string what = "call " + std::to_string(call) + " and " + std::to_string(count) +
                              " times: " + std::string(::strerror(error)) + ", " +
-                             storage::ReadFile(marker);
+                             storage::ReadFile(marker) + Output();
     EXPECT_TRUE(outcome == kStarted || outcome == kRefused) << outcome << " at " << what;
     EXPECT_FALSE(std::filesystem::exists(directory + "/quarantine")) << what;
     EXPECT_FALSE(std::filesystem::exists(directory + "/salvage")) << what;
     EXPECT_EQ(storage::ReadFile(directory + "/identity"), storage::ReadFile(whole_ + "/identity"))
         << what;
     refused_ += outcome == kRefused ? 1 : 0;
-    tried_ += 1;
-    EXPECT_EQ(InChild([&] { return Start(directory); }), kStarted) << "afterwards, " << what;
+    EXPECT_EQ(InChild([&] { return Start(directory); }), kStarted)
+        << what << "The next start:" << Output();
     return outcome > kStarted || std::filesystem::exists(marker);
   }
 
@@ -117,7 +127,6 @@ class EnvironmentTest : public ::testing::Test {
         more = Try(call, kErrors.at((call + i) % kErrors.size()), count);
       }
     }
-    std::cout << tried_ << " starts, " << refused_ << " refused, the last at call " << call << "\n";
     EXPECT_GT(call, 100U) << "the calls of a start were not met";
     EXPECT_GT(refused_, 10U);
   }
@@ -125,17 +134,16 @@ class EnvironmentTest : public ::testing::Test {
   storage::TempDirectory dir_{storage::MemoryDirectory()};
   config::Cluster cluster_ = MakeCluster(dir_, 1);
   std::string whole_ = dir_.Sub("whole");
-  std::size_t tried_ = 0;
   std::size_t refused_ = 0;
 };
 
 TEST_F(EnvironmentTest, ACallThatFailsOnceMovesNothing) {
-  ASSERT_EQ(InChild([this] { return Make(); }), kStarted);
+  ASSERT_EQ(InChild([this] { return Make(); }), kStarted) << Output();
   TryAll(1);
 }
 
 TEST_F(EnvironmentTest, CallsThatFailFromThereOnMoveNothing) {
-  ASSERT_EQ(InChild([this] { return Make(); }), kStarted);
+  ASSERT_EQ(InChild([this] { return Make(); }), kStarted) << Output();
   TryAll(kForEver);
 }
 
