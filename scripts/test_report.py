@@ -13,6 +13,7 @@ from xml.etree import ElementTree
 
 GROUPS = {"unit": "unit tests", "sim": "simulator seeds", "process": "process tests",
           "check": "other checks", "asan": "under ASan", "tsan": "under TSan"}
+EXCERPT_LINES = 12
 
 
 def last_number(pattern: str, output: str) -> int:
@@ -36,6 +37,21 @@ def count_cases(output: str, job_passed: bool) -> Counter[str]:
     return Counter(passed=max(total - skipped - failed, 0), failed=failed, skipped=skipped)
 
 
+def failure_lines(output: str) -> list[str]:
+    """Names each failed test with the first lines of its failure. If no test is named, as after a
+    crash, returns the end of the output."""
+    gtest = r"(?ms)^((?:\S+|unknown file): Failure$.*?)^\[  FAILED  \] ([^\s,]+)"
+    unittest = r"(?ms)^(?:FAIL|ERROR): ([^\n]+).*?^-{70}\n(.*?)^[-=]{70}$"
+    tests = [(name, text.splitlines()[:EXCERPT_LINES]) for text, name in re.findall(gtest, output)]
+    for name, text in re.findall(unittest, output):
+        # A traceback has the failed line and the message at its end.
+        tests.append((name, text[max(text.rfind('  File "'), 0):].splitlines()[:EXCERPT_LINES]))
+    lines = []
+    for name, excerpt in tests or [("The output ends with", output.splitlines()[-EXCERPT_LINES:])]:
+        lines += [f"    {name}:", *(f"      {line[:300]}" for line in excerpt if line)]
+    return lines
+
+
 def describe(counts: Counter[str]) -> str:
     return ", ".join(f"{counts[outcome]} {outcome}" for outcome in ("passed", "failed", "skipped"))
 
@@ -52,11 +68,12 @@ def main(paths: list[str]) -> int:
             reasons = set(re.findall(r"(?m)skipped ['\"](.{0,150}).*['\"]$", output))
             print(f"Skipped in {name}: {'; '.join(sorted(reasons)) or counts['skipped']}")
         if counts["failed"]:
-            failures.append(name)
+            failures.append((name, output))
     if failures:
         print("These jobs failed; their output is above. To run one by itself:")
-    for name in failures:
+    for name, output in failures:
         print(f"  ctest --test-dir build -C all --output-on-failure -R '^{name}$'")
+        print(*failure_lines(output), sep="\n")
     for group, title in GROUPS.items():
         if group in groups:
             print(f"{title:16} {describe(groups[group])}")

@@ -110,6 +110,23 @@ class TestReports(_InAFolder):
                      "^process.Cases$", "^unit.leak$", "^check.missing$"):
             self.assertIn(text, report)
 
+    def test_the_report_quotes_each_failure_without_the_output_around_it(self):
+        self.write("cases.py", "import unittest\nclass Cases(unittest.TestCase):\n"
+                   "  def test_a(self): self.assertEqual(1, 2)\n  def test_b(self): {}['key']\n")
+        noise = "noise\n" * 50
+        self.write("gtest",
+                   f"{noise}a.cc:7: Failure\nActual: 5\n[  FAILED  ] A.First (1 ms)\n{noise}"
+                   f"unknown file: Failure\nbad_alloc\n[  FAILED  ] A.Second (1 ms)\n{noise}")
+        self.write("CTestTestfile.cmake",
+                   f'add_test(process.Cases "{sys.executable}" -m unittest -v cases)\n'
+                   'add_test(unit.a sh -c "cat gtest && false")\n'
+                   'add_test(unit.crash sh -c "echo last words && false")\n')
+        self.execute("ctest", "--output-junit", "results.xml", code=8)
+        report = self.execute(ROOT / "scripts/test_report.py", "results.xml", code=1)
+        self.assertRegex(report, "(?s)test_b.*KeyError.*test_a.*1 != 2.*A.First.*a.cc:7.*Actual: 5"
+                                 ".*A.Second.*bad_alloc.*last words")
+        self.assertNotIn("noise", report)
+
     def test_the_shards_of_seeds_must_together_reach_every_situation(self):
         self.write("1", "  2 crash (in 1 of the runs)\n  0 wipe (in 0 of the runs)\n")
         self.write("2", "  0 crash (in 0 of the runs)\n  1 wipe (in 1 of the runs)\n")
