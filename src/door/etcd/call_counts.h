@@ -12,19 +12,22 @@
 #include <string_view>
 
 #include "common/types.h"
+#include "text/exposition.h"
 
 namespace cairn::door::etcd {
 
 /// The figures of one method.
 struct MethodCounts {
   static constexpr std::size_t kCodes = 17;
-  static constexpr std::size_t kBuckets = 15;
 
-  std::string labels = {};
+  std::string name;
+  std::string service;
+  std::string type;
   std::uint64_t started = 0;
   std::array<std::uint64_t, kCodes> handled = {};  ///< By the status code of gRPC.
-  std::array<std::uint64_t, kBuckets> took = {};
-  Micros time = 0;
+  text::Distribution took{{500, 1'000, 2'500, 5'000, 10'000, 25'000, 50'000, 100'000, 250'000,
+                           500'000, 1'000'000, 2'500'000, 5'000'000, 10'000'000},
+                          kSecond};
   std::uint64_t received = 0;  ///< Bytes of messages.
   std::uint64_t sent = 0;
 };

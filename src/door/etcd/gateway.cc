@@ -50,20 +50,17 @@ net::http::Reply MissingReply(const std::string& procedure) {
 
 /// Returns the series that only the port knows, in Prometheus' text format.
 std::string PortMetrics(const Port& port) {
-  const auto series = [](const std::string& name, const std::string& help, const std::string& type,
-                         const std::string& sample) {
-    return "# HELP " + name + " " + help + "\n# TYPE " + name + " " + type + "\n" + name + sample +
-           "\n";
-  };
   const std::string version = kVersion;
   const std::uint64_t ranges =
       port.calls.Of("KV/Range")->started + port.calls.Of("KV/RangeStream")->started;
-  return series("etcd_server_version", "The version of etcd's API.", "gauge",
-                "{server_version=\"" + version + "\"} 1") +
-         series("etcd_cluster_version", "The minor version of etcd's API.", "gauge",
-                "{cluster_version=\"" + version.substr(0, version.rfind('.')) + "\"} 1") +
-         series("etcd_mvcc_range_total", "Range calls at this port.", "counter",
-                " " + std::to_string(ranges));
+  text::Exposition all;
+  all.Add("etcd_server_version", "The version of etcd's API.", text::kGauge, 1,
+          {{"server_version", version}});
+  all.Add("etcd_cluster_version", "The minor version of etcd's API.", text::kGauge, 1,
+          {{"cluster_version", version.substr(0, version.rfind('.'))}});
+  all.Add("etcd_mvcc_range_total", "Range calls at this port.", text::kCounter,
+          static_cast<double>(ranges));
+  return all.Take();
 }
 
 /// A browser sends no Origin with a GET, so a page could read proofs after DNS rebinding. That needs a

@@ -19,6 +19,9 @@
 namespace cairn::node {
 namespace {
 
+using text::kCounter;
+using text::kGauge;
+
 std::uint64_t LessOrZero(std::uint64_t from, std::uint64_t less) {
   return from - std::min(from, less);
 }
@@ -141,7 +144,7 @@ void EtcdMetrics::Heard(NodeId peer, const paxos::Heartbeat& beat, Micros began,
   }
 }
 
-void EtcdMetrics::AddServer(Exposition* all) const {
+void EtcdMetrics::AddServer(text::Exposition* all) const {
   const auto gauge = [all](const char* name, const char* help, auto value) {
     all->Add(name, help, kGauge, static_cast<double>(value));
   };
@@ -188,7 +191,7 @@ void EtcdMetrics::AddServer(Exposition* all) const {
   }
 }
 
-void EtcdMetrics::AddPeers(Exposition* all) const {
+void EtcdMetrics::AddPeers(text::Exposition* all) const {
   const auto each = [this](const auto& add) {
     for (const Peer& peer : peers_) {
       if (const std::uint64_t id = peer.id; id != 0) {
@@ -220,7 +223,7 @@ void EtcdMetrics::AddPeers(Exposition* all) const {
 }
 
 std::string EtcdMetrics::Text() const {
-  Exposition all;
+  text::Exposition all;
   AddServer(&all);
   AddPeers(&all);
   return all.Take();

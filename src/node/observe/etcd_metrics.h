@@ -14,9 +14,9 @@
 #include "api/status_report.h"
 #include "kv/state_machine.h"
 #include "net/peers/peer_network.h"
-#include "node/observe/exposition.h"
 #include "node/observe/metrics.h"
 #include "paxos/message.h"
+#include "text/exposition.h"
 
 namespace cairn::node {
 
@@ -62,14 +62,14 @@ class EtcdMetrics {
     Number sent = 0;
     Number received = 0;
     Number unsent = 0;
-    Distribution round_trips{kFirstMicros, 1e-6};
+    text::Distribution round_trips{kFirstMicros, kSecond};
     Micros last_beat = 0;  // the loop's
   };
 
   /// In seconds since 1970.
   static double ProcessStartTime();
-  void AddServer(Exposition* all) const;
-  void AddPeers(Exposition* all) const;
+  void AddServer(text::Exposition* all) const;
+  void AddPeers(text::Exposition* all) const;
 
   const std::shared_ptr<const Metrics> own_;
   const MemberId member_id_;
@@ -89,7 +89,7 @@ class EtcdMetrics {
     std::uint64_t keys = 0;
   } key_count_;  // the loop's
   const double start_time_ = ProcessStartTime();
-  Distribution applies_{kFirstMicros, 1e-6};
+  text::Distribution applies_{kFirstMicros, kSecond};
   std::array<Peer, kMaxNodes + 1> peers_{};
 };
 

@@ -19,12 +19,15 @@
 namespace cairn::node {
 namespace {
 
+using text::kCounter;
+using text::kGauge;
+
 struct Row {
   Figure figure;
   const char* type;
   const char* name;
   const char* help;
-  Label label = {};  ///< Rows of one name follow each other.
+  text::Label label = {};  ///< Rows of one name follow each other.
 };
 
 constexpr auto kRows = std::to_array<Row>({
@@ -315,7 +318,7 @@ double Metrics::Get(Figure figure) const {
 
 std::string Metrics::Text() const {
   const bool hangs = Hangs();
-  Exposition all;
+  text::Exposition all;
   all.Add("cairn_build_info", "Versions of the protocol and of the block format.", kGauge, 1,
           {{"protocol", std::to_string(net::kWireVersion)},
            {"block_format", std::to_string(chain::kBlockVersion)}});

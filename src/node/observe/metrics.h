@@ -11,7 +11,8 @@
 #include "api/status_report.h"
 #include "common/status.h"
 #include "common/types.h"
-#include "node/observe/exposition.h"
+#include "engine/request_kind.h"
+#include "text/exposition.h"
 
 namespace cairn::node {
 
@@ -95,7 +96,7 @@ enum class Figure : std::uint8_t {
 };
 
 /// What clients ask for, as far as it is measured.
-enum class Asked : std::uint8_t { kWrite, kRead, kLease, kLast = kLease };
+using Asked = engine::RequestKind;
 
 class Metrics {
  public:
@@ -139,7 +140,7 @@ class Metrics {
   [[nodiscard]] std::uint64_t answers(Asked what, Code code) const {
     return answers_.at(static_cast<std::size_t>(what)).at(static_cast<std::size_t>(code));
   }
-  [[nodiscard]] const Distribution& syncs() const { return sync_; }
+  [[nodiscard]] const text::Distribution& syncs() const { return sync_; }
 
  private:
   static constexpr std::size_t kAsked = static_cast<std::size_t>(Asked::kLast) + 1;
@@ -157,12 +158,12 @@ class Metrics {
   };
   std::array<PeerRow, kMaxNodes + 1> peers_{};
   std::array<std::array<std::atomic<std::uint64_t>, kCodes>, kAsked> answers_{};
-  std::array<Distribution, kAsked> request_{
-      {{kFirstMicros, 1e-6}, {kFirstMicros, 1e-6}, {kFirstMicros, 1e-6}}};
-  Distribution sync_{kFirstMicros, 1e-6};
-  Distribution turns_{kFirstMicros, 1e-6};
-  Distribution block_requests_{1, 1};
-  Distribution block_bytes_{64, 1};
+  std::array<text::Distribution, kAsked> request_{
+      {{kFirstMicros, kSecond}, {kFirstMicros, kSecond}, {kFirstMicros, kSecond}}};
+  text::Distribution sync_{kFirstMicros, kSecond};
+  text::Distribution turns_{kFirstMicros, kSecond};
+  text::Distribution block_requests_{1, 1};
+  text::Distribution block_bytes_{64, 1};
 };
 
 }  // namespace cairn::node

@@ -1,40 +1,35 @@
 #pragma once
 // Histograms, and Prometheus' text format, version 0.0.4.
 
-#include <array>
 #include <atomic>
 #include <cstdint>
-#include <initializer_list>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-namespace cairn::node {
+namespace cairn::text {
 
 inline constexpr const char* kGauge = "gauge";
 inline constexpr const char* kCounter = "counter";
 
-/// Counts values by size, in buckets of powers of two: from `first` on, each is twice as large.
+/// A histogram. One thread writes it, and any thread may read it.
 class Distribution {
  public:
-  static constexpr std::size_t kBuckets = 20;  ///< The last one has no upper end.
-
-  /// `unit`: what a value of 1 is, in the metric's unit.
-  Distribution(std::uint64_t first, double unit) : first_(first), unit_(unit) {}
+  /// `bounds` are the inclusive upper bounds of all buckets but the last, in ascending order. The
+  /// output divides bounds and sum by `per_unit`, for example to turn microseconds into seconds.
+  Distribution(std::vector<std::uint64_t> bounds, double per_unit)
+      : bounds_(std::move(bounds)), per_unit_(per_unit), counts_(bounds_.size() + 1) {}
+  /// Makes 20 buckets, whose bounds double from `first` on.
+  Distribution(std::uint64_t first, double per_unit);
 
   void Note(std::uint64_t value);
-  /// Upper end of a bucket, inclusive. Requires: it is not the last one.
-  [[nodiscard]] double EndOf(std::size_t bucket) const {
-    return static_cast<double>(first_ << bucket) * unit_;
-  }
-  [[nodiscard]] std::uint64_t CountOf(std::size_t bucket) const { return counts_.at(bucket); }
-  [[nodiscard]] double sum() const { return static_cast<double>(sum_) * unit_; }
 
  private:
-  std::uint64_t first_;
-  double unit_;
-  std::array<std::atomic<std::uint64_t>, kBuckets> counts_{};
+  friend class Exposition;
+  std::vector<std::uint64_t> bounds_;
+  double per_unit_;
+  std::vector<std::atomic<std::uint64_t>> counts_;
   std::atomic<std::uint64_t> sum_ = 0;
 };
 
@@ -47,9 +42,9 @@ struct Label {
 class Exposition {
  public:
   void Add(const char* name, const char* help, const char* type, double value,
-           std::initializer_list<Label> labels = {});
+           const std::vector<Label>& labels = {});
   void Add(const char* name, const char* help, const Distribution& values,
-           std::initializer_list<Label> labels = {});
+           const std::vector<Label>& labels = {});
   [[nodiscard]] std::string Take() { return std::move(text_); }
 
  private:
@@ -61,4 +56,4 @@ class Exposition {
   std::string_view last_;
 };
 
-}  // namespace cairn::node
+}  // namespace cairn::text
