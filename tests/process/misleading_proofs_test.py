@@ -1,4 +1,4 @@
-"""`cairn prove verify` refuses or marks the files of real clusters that could mislead an auditor."""
+"""`cairn prove verify` refuses or marks files of real clusters that could mislead an auditor."""
 
 import base64
 import pathlib
@@ -60,7 +60,8 @@ class MisleadingProofs(ProcessTest):
 
     def verify(self, code, *words, **options):
         """Returns the output, or the error."""
-        done = self.cairn("prove", "verify", "--cluster-key", self.key, *words, code=code, **options)
+        done = self.cairn("prove", "verify", "--cluster-key", self.key, *words, code=code,
+                          **options)
         return done.err if code else done.text
 
     def test_a_known_head_exposes_the_key_of_a_removed_node(self):
@@ -95,7 +96,8 @@ class MisleadingProofs(ProcessTest):
         for demand in (("--max-age", "1h"), ("--newest",)):
             self.assertIn("abandoned at slot", self.verify(6, "old", *accept, *demand))
             self.verify(6, "idle", *accept, *demand)
-        self.assertIn("old holds only in a history that was abandoned", self.verify(0, "old", *accept))
+        self.assertIn("old holds only in a history that was abandoned",
+                      self.verify(0, "old", *accept))
 
         self.cluster.kill()
         shutil.rmtree(self.cluster[1].data)
@@ -151,7 +153,8 @@ class ReleasedProofsUnderKnownHeads(ProcessTest):
             for key in {group["cluster_key"] for group in groups}:
                 own = [group for group in groups if group["cluster_key"] == key]
                 names = [name for group in own for name in group["verdicts"]]
-                accept = [f"--accept-recovery={word}" for group in own for word in group["recoveries"]]
+                accept = [f"--accept-recovery={word}"
+                          for group in own for word in group["recoveries"]]
                 heads = [name for name in names if name.endswith("-head.proof")]
                 self.assertGreater(len(heads), 3)
                 for head in heads:

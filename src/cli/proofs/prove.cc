@@ -159,7 +159,8 @@ std::string WhatText(const ProofFile& file) {
 /// nothing to say. Integrity: the two exclude each other.
 Result<std::string> CompareWithMemory(const ProofFile& file, const chain::Trusted& trusted) {
   const client::HeadMemory memory(client::StateDirectory("heads"));
-  if (std::string words = memory.RestoreBetween(file.proof, file.proven, trusted); !words.empty()) {
+  if (std::string words = memory.RestoreBetween(file.proof, file.proven, trusted);
+      !words.empty() || file.proven.abandoned != 0) {
     return words;
   }
   const auto compared = memory.Compare(file.proof, file.proven);
@@ -316,18 +317,18 @@ Result<ProofFile> Judge(const ProveWords& words, const chain::Trusted& trusted,
   if (!file.ok()) {
     return file;
   }
-  Result<std::string> memory = CompareWithMemory(file.value(), trusted);
-  if (!memory.ok()) {
-    return memory.status();
-  }
   ProofFile judged = std::move(file).value();
+  Status status;
+  for (const chain::Proven& known : known_heads) {
+    status = status.ok() ? CheckAgainstKnownHead(known, judged.proof, &judged.proven) : status;
+  }
+  // This also saves the evidence of a fork.
+  Result<std::string> memory = CompareWithMemory(judged, trusted);
+  if (!memory.ok() || !status.ok()) {
+    return memory.ok() ? status : memory.status();
+  }
   judged.memory = std::move(memory).value();
   judged.author = words.author.value_or("");
-  for (const chain::Proven& known : known_heads) {
-    if (Status status = CheckAgainstKnownHead(known, judged.proof, &judged.proven); !status.ok()) {
-      return status;
-    }
-  }
   // All files stay in memory until their parts are joined, and these two can take megabytes each.
   judged.proof.legs.clear();
   judged.proven.lists.clear();
