@@ -258,13 +258,13 @@ def _decode(data: bytes, encoding: str = "utf-8") -> str:
 
 def quote(data: bytes, most: int = QUOTED_BYTES) -> str:
     """Quotes up to `most` untrusted bytes, and escapes control and invisible characters."""
-    def safe(char: str) -> str:
-        if char in '"\\':
+    def safe(found: re.Match[str]) -> str:
+        if (char := found[0]) in '"\\':
             return "\\" + char
         escaped = (f"\\x{byte:02x}" for byte in char.encode(errors="surrogateescape"))
         return char if char.isprintable() and not INVISIBLE.match(char) else "".join(escaped)
 
-    text = "".join(map(safe, data[:most].decode(errors="surrogateescape")))
+    text = re.sub(r'["\\]|[^ -~]', safe, data[:most].decode(errors="surrogateescape"))
     return f'"{text}"' + (f"... ({len(data)} bytes)" if len(data) > most else "")
 
 

@@ -20,7 +20,7 @@ import statements  # noqa: E402
 from audits_test import run_story  # noqa: E402
 from case import ProcessTest  # noqa: E402
 from chain import Chain  # noqa: E402
-from cluster import PROGRAM  # noqa: E402
+from cluster import PROGRAM, wait_until  # noqa: E402
 from ports import Ports  # noqa: E402
 from webdriver import Browser  # noqa: E402
 
@@ -108,6 +108,15 @@ class InTheBrowser(ProcessTest):
         for text in ("DENIED", "author", '⚠ "refused"', '⚠ "early"', '✓ "put"', 'put "log/c"'):
             self.reads("#verdicts", text)
         self.picture("verdicts")
+
+    def test_a_very_long_value_is_saved_whole(self):
+        value = "x" * 100_000 + "DENIED"
+        chain, saved = Chain(color=value.encode()), self.folder / "value.txt"
+        self.choose({"put.proof": chain.early()}, chain.origin)
+        self.browser.download_to(self.folder)
+        self.browser.click("dd a")
+        wait_until("the value is saved", lambda: saved.exists() and saved.stat().st_size)
+        self.assertEqual(saved.read_text(), f'put "color" = "{value}"')
 
     def test_the_auditor_of_the_guide_sees_the_deleted_record(self):
         cluster, finding = run_story(self)

@@ -105,6 +105,9 @@ class Browser:
     def type(self, selector, text):
         self._do(f"/element/{self.find(selector)}/value", {"text": text})
 
+    def download_to(self, folder):
+        self._devtools("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(folder))
+
     def picture(self, path, whole=False):
         """Writes a PNG of the window, or of the whole page."""
         shot = self._devtools("Page.captureScreenshot", captureBeyondViewport=whole)
