@@ -530,4 +530,11 @@ Client::Reply Client::CheckEntries(const std::string& proof, const std::string& 
   return ReadEntries(proof, cluster_key, recoveries, entries);
 }
 
+Client::Reply Client::CheckDemands(const std::vector<std::string>& parts,
+                                   const std::string& cluster_key,
+                                   const std::vector<std::string>& recoveries,
+                                   const Demands& demands) {
+  return VerifyDemands(parts, cluster_key, recoveries, demands);
+}
+
 }  // namespace cairn

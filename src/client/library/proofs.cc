@@ -194,20 +194,19 @@ Client::Reply ReadChanges(const std::vector<std::string>& parts, const std::stri
   return {};
 }
 
-Client::Reply Client::CheckDemands(const std::vector<std::string>& parts,
-                                   const std::string& cluster_key,
-                                   const std::vector<std::string>& recoveries,
-                                   const Demands& demands) {
+Client::Reply VerifyDemands(const std::vector<std::string>& parts, const std::string& cluster_key,
+                            const std::vector<std::string>& recoveries,
+                            const Client::Demands& demands) {
   chain::Proof head;
   const Result<chain::Proven> known =
       demands.head ? CheckProofFile(*demands.head, cluster_key, recoveries, &head)
                    : chain::Proven();
   std::vector<chain::Proof> parsed;
   std::vector<chain::Proven> proven;
-  const auto group = known.ok() ? CheckParts(parts, cluster_key, recoveries, &parsed, &proven)
-                                : cairn::Status(known.status().code(),
-                                                "the known head: " + known.status().message());
-  cairn::Status status = group.status();
+  const auto group =
+      known.ok() ? CheckParts(parts, cluster_key, recoveries, &parsed, &proven)
+                 : Status(known.status().code(), "the known head: " + known.status().message());
+  Status status = group.status();
   for (std::size_t i = 0; status.ok() && i < proven.size(); ++i) {
     status = demands.head ? CheckAgainstKnownHead(known.value(), parsed[i], &proven[i]) : status;
     status = status.ok() && proven[i].abandoned != 0 ? CheckNotRecovered(proven[i]) : status;

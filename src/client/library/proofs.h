@@ -28,5 +28,10 @@ namespace cairn {
                                         const std::string& cluster_key,
                                         const std::vector<std::string>& recoveries,
                                         Client::ProvenChanges* changes);
+/// Implements Client::CheckDemands.
+[[nodiscard]] Client::Reply VerifyDemands(const std::vector<std::string>& parts,
+                                          const std::string& cluster_key,
+                                          const std::vector<std::string>& recoveries,
+                                          const Client::Demands& demands);
 
 }  // namespace cairn
