@@ -56,6 +56,7 @@ class WrongDigest(ProcessTest):
 
             wait_until("the state is in quarantine", has_stopped)
             cluster[wrong].says("ITS STATE DIFFERS")
+            cluster.settle()  # The ledger may not know its last block as decided.
             served = cluster.get("last", "--stale", "--node", str(wrong), "--timeout", "60")
             self.assertEqual(served, b"below the base")
         rebuilds = [len(list(cluster[each].data.glob("quarantine/state*"))) for each in (1, 2, 3)]

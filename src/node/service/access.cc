@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/operation.h"
 #include "chain/sha256.h"
 #include "common/coding.h"
 
@@ -25,7 +26,7 @@ Status Access::Admit(door::InboundCall* call) {
   if (write != nullptr) {
     // Any put may be the retry of one that was made conditional before a reload, or at another node.
     const Op sent = write->request.op;
-    if (api::AddAppendConditions(caller, &write->request) || sent == Op::kPut) {
+    if (api::AddAppendConditions(caller, &write->request) || !write->request.key.empty()) {
       call->address.unconditional_op = sent;
     }
   }
@@ -59,7 +60,7 @@ void Access::TranslateAnswer(const door::ReturnAddress& to, api::Answer* answer)
         "the key already exists, and this client may only create keys under its append_prefixes; "
         "nothing was written: use a new key";
     answer->value.clear();
-  } else if (to.unconditional_op == Op::kPut) {
+  } else if (to.unconditional_op && !api::IsTransaction(*to.unconditional_op)) {
     answer->value.clear();
   }
 }
