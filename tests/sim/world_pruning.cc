@@ -224,7 +224,7 @@ void World::Quarantine(NodeId id, Slot slot) {
   }
   if (slot == 0) {
     // A node whose own questions are falsified gets the answers to other questions.
-    if (std::exchange(stray_, 0) != id && !suspects_.all()) {
+    if (stray_ != 0 ? std::exchange(stray_, 0) != id : !suspects_.all()) {
       return Fail("S2: " + NodeInWords(id) + " rebuilds a state that is right");
     }
   } else if (pruning_.spoiled != id || (file != nullptr && !file->table.Get(kStrayRow))) {
