@@ -88,7 +88,7 @@ Status CheckParts(const Caller& caller, const Transaction& transaction) {
   return Status::Ok();
 }
 
-/// Whether this result of the comparison implies that its key is absent.
+/// Returns true if this result of the comparison implies that its key is absent.
 bool ImpliesAbsence(const Compare& compare, bool holds) {
   using enum Compare::Relation;
   if (compare.keys.to || compare.field == Compare::Field::kValue ||

@@ -126,7 +126,13 @@ Status CheckAppendOnly(const Parts& parts) {
       }
     }
   }
-  return Status::Ok();
+  // Restoring an old backup removes records without a delete. The first part reports it for the whole span.
+  const Revision restored = parts.front()->statement->skipped_after;
+  return restored == 0 ? Status::Ok()
+                       : Status::Integrity(
+                             "the proof lists no overwrite or delete, but a restore may have lost "
+                             "changes after revision " +
+                             std::to_string(restored));
 }
 
 }  // namespace

@@ -55,6 +55,7 @@ QUOTED_BYTES = 200
 INVISIBLE = re.compile("[\u034f\u115f\u1160\u17b4\u17b5\u180b-\u180f\u2800\u3164\ufe00-\ufe0f\uffa0"
                        "\ufffc\U000e0100-\U000e01ef]")
 CAVEAT = "this receipt shows that the request was decided, not that it took effect"
+RESTORED = ", but a restore may have lost changes after revision "
 
 RECEIPT, HEAD, OUTCOME, ENTRIES = 1, 3, 4, 5
 PUT, DELETE, TXN, REVOKE, IDENTIFY = 1, 2, 3, 5, 20
@@ -894,6 +895,8 @@ def _check_append_only(changes: Changes) -> None:
             how = "overwritten" if event.digest else "deleted"
             raise ProofError(f"the key {_key(event.key)} was {how} at revision {event.revision}")
         written.add(event.key)
+    _need(not changes.skipped_after,
+          f"the proof lists no overwrite or delete{RESTORED}{changes.skipped_after}")
 
 
 def demand(parts: Sequence[Proven], *, newest: bool = False, prefix: Optional[bytes] = None,
@@ -996,9 +999,6 @@ def _changes_lines(changes: Changes) -> list[tuple[str, str]]:
     lines = [("range", _range_text(changes.start, changes.end)),
              ("span", f"from revision {changes.begin[0]}{ends}"),
              ("revision", _revision_text(changes))]
-    if changes.skipped_after:
-        lines.append(("note", "the cluster was restored or imported at revision"
-                      f" {changes.skipped_after}; writes that a restore lost are not listed"))
     for event in changes.items:
         by = f"by {_author_text(event.author)}, " if event.author else ""
         what = f"{'put' if event.digest else 'del'} {_item_text(event)}"
@@ -1017,7 +1017,11 @@ def verdict(proven: Proven, parts: int = 1) -> str:
         text += ": the request changed no key"
     if stated and stated.revision != stated.head_revision:
         text += f", as of the past revision {stated.revision}"
-    return text + (f", in {parts} parts" if parts > 1 else "")
+    if proven.changes and proven.changes.begin[0] > 1:
+        text += f", only from revision {proven.changes.begin[0]} on"
+    text += f", in {parts} parts" if parts > 1 else ""
+    restored = proven.changes and proven.changes.skipped_after
+    return text + (f"{RESTORED}{restored}" if restored else "")
 
 
 def describe(proven: Proven) -> list[tuple[str, str]]:

@@ -23,6 +23,7 @@ const MAX_NODES = 9;
 const MAX_STATED_ITEMS = 10000;
 const QUOTED_BYTES = 200;
 const VISIBLE = /^[^\p{C}\p{Z}\p{Default_Ignorable_Code_Point}\u2800\ufffc]$/u;
+const RESTORED = ', but a restore may have lost changes after revision ';
 const CAVEAT = 'this receipt shows that the request was decided, not that it took effect';
 
 const [RECEIPT, HEAD, OUTCOME, ENTRIES] = [1, 3, 4, 5];
@@ -816,7 +817,7 @@ async function checkFile(proven, { slot, maxAge, author, ...unknown }) {
   }
 }
 
-function checkAppendOnly({ begin, items }) {
+function checkAppendOnly({ begin, items, skippedAfter }) {
   need(begin[0] === 1n, `the proof begins at revision ${begin[0]}, so it does not show earlier changes`);
   const written = new Set();
   for (const { key, digest, revision } of items) {
@@ -825,6 +826,7 @@ function checkAppendOnly({ begin, items }) {
     }
     written.add(key.join());
   }
+  need(!skippedAfter, `the proof lists no overwrite or delete${RESTORED}${skippedAfter}`);
 }
 
 /**
@@ -913,26 +915,27 @@ function entriesLines({ from, to, revision, headRevision, next, items }, most) {
   ];
 }
 
-function changesLines({ from, to, revision, headRevision, begin, next, skippedAfter, items }, most) {
+function changesLines({ from, to, revision, headRevision, begin, next, items }, most) {
   const changeLine = (item) => ['change', `revision ${item.revision}, ${timeText(item.time)}, `
     + `${item.author ? `by ${authorText(item.author)}, ` : ''}${item.digest ? 'put' : 'del'} ${itemText(item, most)}`];
   return [
     ['range', rangeText(from, to)],
     ['span', `from revision ${begin[0]}${next.length > 0 ? `; this part ends in revision ${next[0]}` : ''}`],
     revisionLine(revision, headRevision),
-    ...(skippedAfter ? [['note', `the cluster was restored or imported at revision ${skippedAfter}; writes that a restore lost are not listed`]] : []),
     ...(items.length > 0 ? items.map(changeLine) : [['change', 'none']]),
   ];
 }
 
 /** Returns the words that follow the name of the file. */
 export function verdict(proven, { parts = 1 } = {}) {
-  const [{ abandoned, outcome }, stated] = [proven, statedIn(proven)];
+  const [{ abandoned, outcome, changes }, stated] = [proven, statedIn(proven)];
   return ['holds',
     abandoned ? ` only in a history that was abandoned at slot ${abandoned}` : stated && flawOf([stated]) && ' for a part of its range',
     outcome?.changes.length === 0 && ': the request changed no key',
     stated?.revision !== stated?.headRevision && `, as of the past revision ${stated.revision}`,
-    parts > 1 && `, in ${parts} parts`].filter(Boolean).join('');
+    changes?.begin[0] > 1n && `, only from revision ${changes.begin[0]} on`,
+    parts > 1 && `, in ${parts} parts`,
+    changes?.skippedAfter && `${RESTORED}${changes.skippedAfter}`].filter(Boolean).join('');
 }
 
 /** Returns pairs of a label and a line for people, with up to `most` bytes of each value. Show them as text, never as HTML. */

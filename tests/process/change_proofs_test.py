@@ -8,7 +8,7 @@ from case import ProcessTest
 from cluster import wait_until
 from statements_test import WithProofs
 from tokens_test import WithTokens
-from verifiers import ROOT, judge
+from verifiers import ROOT, exit_code, judge
 
 
 def events_of(changes):
@@ -105,6 +105,8 @@ class ChangeProofs(WithProofs, ProcessTest):
         changes = judge([self.path().read_bytes()], key, [recovery])[0]["changes"]
         self.assertEqual(events_of(changes), [("put", "log/1", "kept"), ("put", "log/3", "new")])
         self.assertEqual(changes["skipped_after"], 2)
+        trusted = (self.path(), "--cluster-key", key, "--accept-recovery", recovery)
+        self.assertEqual([exit_code(*trusted), exit_code(*trusted, "--append-only")], [0, 6])
         self.assert_refused(3, "a restore skipped", "--at", "3")
 
     def test_overwriting_an_imported_key_does_not_pass_for_an_append(self):

@@ -18,6 +18,7 @@
 #include "chain/sha256.h"
 #include "cli/proofs/proof_file.h"
 #include "cli/proofs/statement_text.h"
+#include "cli/verb.h"
 #include "client/head_memory.h"
 #include "client/link/acquaintance.h"
 #include "common/limits.h"
@@ -193,8 +194,15 @@ std::string VerdictOf(const chain::ProofGroup& group) {
   } else if (group.IsOfThePast()) {
     text += ", as of the past revision " + std::to_string(first.statement->question.revision);
   }
-  return text +
-         (group.parts.size() == 1 ? "" : ", in " + std::to_string(group.parts.size()) + " parts");
+  if (first.statement && first.statement->question.begin.revision > 1) {
+    text +=
+        ", only from revision " + std::to_string(first.statement->question.begin.revision) + " on";
+  }
+  text += group.parts.size() == 1 ? "" : ", in " + std::to_string(group.parts.size()) + " parts";
+  if (const Revision restored = first.statement ? first.statement->skipped_after : 0) {
+    text += ", but a restore may have lost changes after revision " + std::to_string(restored);
+  }
+  return text;
 }
 
 Slot RetiredAt(const chain::Proven& proven) {
@@ -414,8 +422,7 @@ void AddDemands(CLI::App* verb, ProveWords* words) {
                  "the proof must show that no key was ever overwritten or deleted");
   // An unset variable in a script must not switch a check off.
   for (const char* name : {"--value", "--slot", "--head", "--absent"}) {
-    verb->get_option(name)->check(
-        [](const std::string& word) { return word.empty() ? "the value is empty" : ""; });
+    verb->get_option(name)->check(NotEmpty("give a value, or omit the option"));
   }
 }
 

@@ -66,11 +66,6 @@ std::string StatedRangeText(const chain::Question& question) {
 std::string StatedEventsText(const ProofFile& file) {
   const chain::Statement& statement = *file.proven.statement;
   std::string lines;
-  if (statement.skipped_after != 0) {
-    lines = "  note     the cluster was restored or imported at revision " +
-            std::to_string(statement.skipped_after) +
-            "; writes that a restore lost are not listed\n";
-  }
   for (std::size_t i = 0; i < statement.events.size(); ++i) {
     const chain::StatedEvent& event = statement.events[i];
     lines += "  change   revision " + std::to_string(event.revision) + ", " +

@@ -242,7 +242,7 @@ class Client {
     /// The last revision at which the cluster was restored or imported, if that is in the span, or 0.
     std::uint64_t skipped_after = 0;
     bool is_newest = false;
-    /// The span begins with the empty store, and no key was overwritten or deleted.
+    /// The span begins with the empty store and crosses no restore, and no key was overwritten or deleted.
     bool is_append_only = false;
     std::uint64_t signed_at = 0;  ///< Of the oldest part.
     std::vector<Item> items;

@@ -113,8 +113,8 @@ std::optional<chain::Question> QuestionOf(const std::variant<api::HeadCall, api:
   return chain::Question{.slot = proof.slot, .index = proof.request->index};
 }
 
-/// Whether the request has ended a lease, and so deleted a key that the caller may read. Requires: the state
-/// has the block's effects.
+/// Returns true if the request has ended a lease, and so deleted a key that the caller may read.
+/// Requires: the state has the block's effects.
 bool EndsLeaseOfReadableKey(const api::Caller& caller, const Block& block, std::uint32_t place,
                             const kv::StateMachine& machine) {
   const auto is_readable = [&](const kv::Change& change) {
