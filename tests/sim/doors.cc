@@ -188,15 +188,17 @@ void Doors::Arrive(const std::shared_ptr<State>& line, const api::ClientCall& ca
           });
 }
 
-void Doors::Execute(NodeId node, const api::CallBody& body,
-                    std::function<void(api::ReplyBody)> on_reply) {
+void Doors::Execute(NodeId node, api::CallBody body, std::function<void(api::ReplyBody)> on_reply) {
   const bool is_like_etcd = random_.Chance(etcd_share_);
   if (const auto* write = std::get_if<api::Write>(&body)) {
     world_->Write(node, write->request, std::move(on_reply), is_like_etcd && loss_ > 0);
     return;
   }
-  if (const auto* range = std::get_if<api::RangeCall>(&body);
-      range != nullptr && range->wait_ms > 0 &&
+  auto* const range = std::get_if<api::RangeCall>(&body);
+  if (range != nullptr && world_->speaks(node) < kFourthVersion) {
+    range->transaction.clear();  // An older release ignores this field.
+  }
+  if (range != nullptr && range->wait_ms > 0 &&
       range->revision >= world_->machine(node).revision()) {
     on_reply = [this, on_reply](api::ReplyBody reply) {
       if (const auto* part = std::get_if<api::RangePart>(&reply);
@@ -206,7 +208,7 @@ void Doors::Execute(NodeId node, const api::CallBody& body,
       on_reply(std::move(reply));
     };
   }
-  world_->Call(node, {.address = {}, .body = body, .needs_authors = !is_like_etcd},
+  world_->Call(node, {.address = {}, .body = std::move(body), .needs_authors = !is_like_etcd},
                std::move(on_reply));
 }
 

@@ -56,8 +56,7 @@ class Doors {
   void Change(NodeId node, Micros end);
   void Transmit(const std::shared_ptr<State>& line, const api::ClientCall& call);
   void Arrive(const std::shared_ptr<State>& line, const api::ClientCall& call);
-  void Execute(NodeId node, const api::CallBody& body,
-               std::function<void(api::ReplyBody)> on_reply);
+  void Execute(NodeId node, api::CallBody body, std::function<void(api::ReplyBody)> on_reply);
   using OnReply = std::function<void(api::ReplyBody)>;
   void Answer(const std::shared_ptr<State>& line, NodeId from, std::uint64_t id,
               api::ReplyBody body, Micros late);

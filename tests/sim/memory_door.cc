@@ -61,12 +61,7 @@ void MemoryDoor::Reply(const door::ReturnAddress& to, const api::ReplyBody& body
 
 void MemoryDoor::HandOver(const door::ReturnAddress& to, api::RangePart&& part) {
   CheckPart(*range_, part, env_->sizes.part);
-  // In a short chain of small values, no default limit ends a part.
-  const auto is_small = [](const api::Entry& entry) { return entry.value.size() < 100; };
-  if (HasRest(*range_, part, env_->machine->revision()) && range_->limit == 0 &&
-      env_->machine->applied() < 200 && std::ranges::all_of(part.entries, is_small)) {
-    world_->Note(crossed_);
-  }
+  has_rest_ = HasRest(*range_, part, env_->machine->revision());
   Queue(to, std::move(part));
 }
 
@@ -89,13 +84,26 @@ void MemoryDoor::Owe(door::InboundCall call) {
 void MemoryDoor::Pay(const std::function<std::size_t(door::InboundCall&)>& serve,
                      const std::function<bool()>& time_is_up) {
   const auto serve_in_small_parts = [&](door::InboundCall& call) {
+    range_ = std::get_if<api::RangeCall>(&call.body);
+    if (range_ == nullptr) {
+      return serve(call);
+    }
     kv::PartLimits& limits = env_->sizes.part = {};
     limits.kept_bytes = random_->Chance(0.3) ? 0 : limits.kept_bytes;
     const SmallLimit& small = kSmallLimits.at(random_->Below(kSmallLimits.size()));
     limits.*small.limit = 1 + random_->Below(small.most);
-    crossed_ = small.crossed;
-    range_ = std::get_if<api::RangeCall>(&call.body);
-    return serve(call);
+    has_rest_.reset();
+    const std::size_t bytes = serve(call);
+    // A second read with the default limits shows whether the small one has ended the part.
+    if (std::exchange(has_rest_, std::nullopt) == true) {
+      limits = {};
+      call.address = Open([](const api::ReplyBody&) {});
+      serve(call);
+      if (has_rest_ == false) {
+        world_->Note(small.crossed);
+      }
+    }
+    return bytes;
   };
   QueueDoor::Pay(serve_in_small_parts, time_is_up);
   range_ = nullptr;

@@ -30,6 +30,9 @@ class MemoryDoor final : public engine::QueueDoor {
 
   void Reply(const door::ReturnAddress& to, const api::ReplyBody& body) override;
   void HandOver(const door::ReturnAddress& to, api::RangePart&& part) override;
+  [[nodiscard]] bool HasRoom(const door::ReturnAddress& /*to*/) const override {
+    return random_->Chance(0.9);
+  }
   void Owe(door::InboundCall call) override;
   void Pay(const std::function<std::size_t(door::InboundCall&)>& serve,
            const std::function<bool()>& time_is_up) override;
@@ -44,7 +47,7 @@ class MemoryDoor final : public engine::QueueDoor {
   std::uint64_t calls_ = 0;
   Replies replies_;
   const api::RangeCall* range_ = nullptr;  // The call that is being served.
-  Situation crossed_ = {};                 // What its small limit causes.
+  std::optional<bool> has_rest_;           // Set when that call has got a part.
 };
 
 }  // namespace cairn::sim

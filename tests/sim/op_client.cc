@@ -168,10 +168,6 @@ void OpClient::Transact(OpDriver* driver) {
     api::Answer answer = op->answer();
     if (op->status().ok()) {
       answer.value = api::EncodeResult({op->succeeded(), *parts});
-      if (!driver->sent()) {
-        answers_->AddReadOnly(api::EncodeTransaction(transaction), answer, begun.called,
-                              world_->now());
-      }
     } else if (op->applied() && op->status().code() != Code::kUnavailable) {
       answer.value.clear();  // a refusal of a later read says nothing of the write
     } else {

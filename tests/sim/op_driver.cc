@@ -77,7 +77,6 @@ void OpDriver::Send(api::CallBody call) {
     range->with_previous = range->counts_rest = false;
     range->filter = {};
     range->lease = 0;
-    range->transaction.clear();
   }
   node_ = world_->Up(node_) && random_->Chance(0.9) ? node_ : AnyNode();
   const Micros held = write != nullptr && random_->Chance(0.1) ? random_->Below(kSecond) : 0;

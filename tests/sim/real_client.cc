@@ -107,7 +107,8 @@ void RealClient::Tell(const client::Operation& operation, const client::Operatio
                            .revision = result.revision};
   if (!operation.write) {
     answers_->AddRead(operation.key, answer, called, world_->now());
-  } else if (sent_.empty()) {
+  } else if (client::ReadOnlyCallOf(operation) &&
+             (sent_.empty() || sent_.back().value != operation.value)) {
     answers_->AddReadOnly(operation.value, answer, called, world_->now());
   } else {
     answers_->AddWrite(sent_.back().client, sent_.back().sequence, answer, called, world_->now());
