@@ -45,8 +45,9 @@ class Storage {
   /// Closes the table and sets it aside, so that the next OpenIndex returns an empty one.
   virtual Status DiscardIndex() = 0;
   virtual void DeferIndexMerges(bool defers) = 0;
-  /// Frees space in the background: it shrinks the files of an open index, and deletes a closed one.
-  virtual void ReclaimIndex() = 0;
+  /// These two free space in the background, while IsReclaimingIndex is true.
+  virtual void ShrinkIndex() = 0;
+  virtual void DeleteIndex() = 0;
   [[nodiscard]] virtual bool IsReclaimingIndex() const = 0;
 };
 

@@ -88,7 +88,8 @@ Result<api::RangePart> IndexKeeper::Read(const api::RangeCall& range, const kv::
   if (waiting_.empty() && CatchUp(time_is_up)) {
     return history_->Read(range, limits);
   }
-  return Status::Unavailable(LagError().message());
+  // A watch may still succeed without an index that can't read its next block.
+  return range.view == api::View::kChanges ? part.status() : LagError();
 }
 
 void IndexKeeper::KeepCurrent() { current_until_ = env_->clock->Now() + kIndexCurrentFor; }
@@ -112,7 +113,7 @@ void IndexKeeper::Work(Micros now, const TimeIsUp& time_is_up) {
   if (!index_) {
     if (reclaimed_for_ != base.slot && !env_->storage->IsReclaimingIndex()) {
       reclaimed_for_ = base.slot;
-      env_->storage->ReclaimIndex();
+      env_->storage->DeleteIndex();
     }
     return;
   }
@@ -185,7 +186,7 @@ void IndexKeeper::Prune(const TimeIsUp& time_is_up) {
   swept_up_to_ = IsSweeping() ? std::min(swept_up_to_, index_->revision()) : index_->revision();
   if (IsReclaimDue()) {
     reclaimed_for_ = index_->floor();
-    env_->storage->ReclaimIndex();
+    env_->storage->ShrinkIndex();
   }
 }
 

@@ -1,5 +1,6 @@
 #include "engine/reads.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/check.h"
@@ -133,8 +134,14 @@ replica::StatementSources Reads::ForStatements(const TimeIsUp& time_is_up) {
   sources.base = env_->storage->Base();
   sources.block = std::bind_front(&Storage::ReadBlock, env_->storage);
   sources.recent = [this](api::RangeCall range) {
-    range.goes_on = !IsOneKey(range);  // The next statement may continue the range.
-    return ReadRecent(range, /*may_rewind=*/true, env_->sizes.part);
+    // The next statement may continue a range, even after its snapshot has expired.
+    const bool is_past = range.revision < env_->machine->revision();
+    range.goes_on = is_past || !IsOneKey(range);
+    auto part = ReadRecent(range, /*may_rewind=*/true, env_->sizes.part);
+    if (part && (!part->next.empty() || (is_past && undo_until_ != 0))) {
+      ExpectRecentReads();
+    }
+    return part;
   };
   sources.prefers_newer_head = std::bind_front(&Reads::PrefersNewerHead, this);
   sources.past = [this, &time_is_up](const api::RangeCall& range) {
@@ -144,17 +151,22 @@ replica::StatementSources Reads::ForStatements(const TimeIsUp& time_is_up) {
   return sources;
 }
 
-bool Reads::PrefersNewerHead(Revision revision, bool is_of_the_head) {
+bool Reads::PrefersNewerHead(const api::RangeCall& range, bool is_of_the_head) {
   const Micros now = env_->clock->Now();
-  std::erase_if(declined_, [now](const auto& declined) { return now >= declined.second; });
-  if (is_of_the_head) {
-    ExpectRecentReads();
-    if (revision < undo_since_ && declined_.size() < kMaxDeclined) {
-      declined_.try_emplace(revision, now + kUndoFor);
-    }
+  std::erase_if(declined_, [now](const Declined& declined) { return now >= declined.until; });
+  if (!is_of_the_head) {
+    // The other nodes have signed the first part of this range, so they also sign its later parts.
+    return !index_->HasReached(range.revision) &&
+           std::ranges::any_of(declined_, [&](const Declined& first) {
+             return first.range.revision == range.revision && first.range.to == range.to &&
+                    first.range.from < range.from;
+           });
   }
-  // If the other nodes have signed the first part of a range, they also sign its later parts.
-  return declined_.contains(revision);
+  ExpectRecentReads();
+  if (range.revision < undo_since_ && declined_.size() < kMaxDeclined) {
+    declined_.push_back({range, now + kUndoFor});
+  }
+  return range.revision < undo_since_;
 }
 
 void Reads::ExpectRecentReads() {

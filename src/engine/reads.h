@@ -43,6 +43,11 @@ class Reads {
     Slot read_point = 0;
     Micros deadline = 0;
   };
+  /// A statement for which this node has preferred a newer head.
+  struct Declined {
+    api::RangeCall range;
+    Micros until = 0;
+  };
 
   std::size_t ServeTransaction(door::InboundCall& call, NodeId leader);
   /// Chooses the source, and reads one part from it. Returns nothing if only the index has the revision.
@@ -56,7 +61,7 @@ class Reads {
   [[nodiscard]] std::optional<api::RangePart> RewindKey(const api::RangeCall& range,
                                                         const kv::PartLimits& limits);
   /// See replica::StatementSources::prefers_newer_head.
-  bool PrefersNewerHead(Revision revision, bool is_of_the_head);
+  bool PrefersNewerHead(const api::RangeCall& range, bool is_of_the_head);
 
   const Environment* env_;
   RangeReplies* replies_;
@@ -67,9 +72,9 @@ class Reads {
   std::map<Author, std::vector<door::InboundCall>> new_;
   std::map<replica::Token, std::vector<door::InboundCall>> requested_;
   std::vector<Waiting> waiting_;
-  Micros undo_until_ = 0;                // 0: the undo log is off.
-  Revision undo_since_ = 0;              // The revision at which it was turned on.
-  std::map<Revision, Micros> declined_;  // Statements at these revisions are declined until then.
+  Micros undo_until_ = 0;    // 0: the undo log is off.
+  Revision undo_since_ = 0;  // The revision at which it was turned on.
+  std::vector<Declined> declined_;
 };
 
 }  // namespace cairn::engine

@@ -71,7 +71,6 @@ Result<kv::Table*> DiskStorage::OpenIndex() {
 }
 
 Status DiskStorage::DiscardIndex() {
-  shrinker_.reset();
   const bool is_closed = index_ == nullptr || storage::State::Close(std::exchange(index_, nullptr));
   Status moved =
       storage::HandleDamage(durable_->directory.path(), storage::DamagedPart::kVersions, {}).status;
@@ -81,12 +80,15 @@ Status DiskStorage::DiscardIndex() {
   return moved;
 }
 
-void DiskStorage::ReclaimIndex() {
-  if (index_ != nullptr) {
-    shrinker_ = std::make_unique<storage::StateEraser>(
-        index_.get(), storage::StateEraser::Shrink{durable_->base->get()->index()->file_bytes()});
-  } else if (const Result<bool> exists = storage::Exists(durable_->directory.Sub(kIndexFolder));
-             exists.ok() && exists.value()) {
+void DiskStorage::ShrinkIndex() {
+  shrinker_ = std::make_unique<storage::StateEraser>(
+      index_.get(), storage::StateEraser::Shrink{durable_->base->get()->index()->file_bytes()});
+}
+
+void DiskStorage::DeleteIndex() {
+  index_.reset();
+  if (const Result<bool> exists = storage::Exists(durable_->directory.Sub(kIndexFolder));
+      exists.ok() && exists.value()) {
     deleter_.Post([directory = durable_->directory.path()] {
       if (const Status deleted = storage::DeleteDerived(directory, kIndexFolder); !deleted.ok()) {
         spdlog::warn("the old index of versions stays: {}", deleted.message());

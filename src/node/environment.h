@@ -34,7 +34,8 @@ class DiskStorage final : public engine::Storage {
   Result<kv::Table*> OpenIndex() override;
   Status DiscardIndex() override;
   void DeferIndexMerges(bool defers) override { index_->DeferMerges(defers); }
-  void ReclaimIndex() override;
+  void ShrinkIndex() override;
+  void DeleteIndex() override;
   [[nodiscard]] bool IsReclaimingIndex() const override {
     return (shrinker_ != nullptr && !shrinker_->is_deferred()) || deleter_.IsBusy();
   }

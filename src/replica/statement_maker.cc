@@ -217,7 +217,7 @@ Result<StatementMaker::Progress> StatementMaker::ReadEntries(const kv::StateMach
   api::RangePart unchanged = needs_index_ ? api::RangePart() : kv::ReadRange(machine, present);
   // A long range may change before its later parts are read.
   if ((needs_index_ || !unchanged.next.empty()) &&
-      sources.prefers_newer_head(past.revision, is_of_the_head_)) {
+      sources.prefers_newer_head(past, is_of_the_head_)) {
     return Status::Unavailable("the store has changed since the head; ask again");
   }
   Result<api::RangePart> read = needs_index_ ? sources.past(past) : std::move(unchanged);

@@ -42,9 +42,8 @@ struct StatementSources {
       [](const auto&) { return std::nullopt; };
   /// Called when `recent` lacks the revision. Returns true if it will have those of later heads: the client
   /// should then ask again, which costs far less than building the index.
-  std::function<bool(Revision, bool is_of_the_head)> prefers_newer_head = [](Revision, bool) {
-    return false;
-  };
+  std::function<bool(const api::RangeCall& call, bool is_of_the_head)> prefers_newer_head =
+      [](const auto&, bool) { return false; };
   /// The limits of one statement of changes, equal on all nodes. The simulator lowers them.
   std::size_t max_events = chain::kMaxStatedItems;
   std::size_t max_scanned_bytes = std::size_t{16} << 20;

@@ -28,7 +28,8 @@ struct MemoryEnvironment final : Clock, Storage, QueueDoor {
   Result<kv::Table*> OpenIndex() override { return &index.emplace(); }
   Status DiscardIndex() override { return Status::Ok(); }
   void DeferIndexMerges(bool /*defers*/) override {}
-  void ReclaimIndex() override {}
+  void ShrinkIndex() override {}
+  void DeleteIndex() override {}
   [[nodiscard]] bool IsReclaimingIndex() const override { return false; }
 
   void Reply(const door::ReturnAddress& to, const api::ReplyBody& body) override {

@@ -59,13 +59,14 @@ class EngineReadsTest : public ::testing::Test {
   }
 
   /// Computes the statement of all entries under the head of this size.
-  Result<chain::Statement> Prove(Slot size, Revision revision = 0) {
+  Result<chain::Statement> Prove(Slot size, Revision revision = 0, const std::string& from = "") {
     using Progress = replica::StatementMaker::Progress;
     const TimeIsUp time_is_up = [] { return false; };
     replica::StatementSources sources = reads_.ForStatements(time_is_up);
     sources.root = [](Slot) { return Hash{}; };
     replica::StatementMaker maker(
-        {"cairn", size, {}}, {.kind = chain::Question::Kind::kEntries, .revision = revision}, true);
+        {"cairn", size, {}},
+        {.kind = chain::Question::Kind::kEntries, .from = from, .revision = revision}, true);
     Result<Progress> progress = Progress::kMore;
     while (progress.ok() && progress.value() != Progress::kDone) {
       progress = maker.Step(host_.machine, sources);
@@ -170,7 +171,7 @@ TEST_F(EngineReadsTest, AWatchThatWaitsAfterTheRestOfARevisionGetsTheNextChange)
   EXPECT_EQ(Take(1).value().entries, std::vector{model_.changes().back()});
 }
 
-TEST_F(EngineReadsTest, ANativeListFromAnotherNodeContinuesWithoutTheIndex) {
+TEST_F(EngineReadsTest, WhileTheUndoLogIsOnANativeListChangesNodesWithoutTheIndex) {
   reads_.ExpectRecentReads();
   Put(3);
   Ask(1, {.view = api::View::kAt, .revision = 3, .goes_on = true});
@@ -183,14 +184,26 @@ TEST_F(EngineReadsTest, ANativeListFromAnotherNodeContinuesWithoutTheIndex) {
 TEST_F(EngineReadsTest, ARangeThatIsBeingWrittenIsProvedWithoutTheIndex) {
   Put(3);
   EXPECT_EQ(Prove(3).status().code(), Code::kUnavailable);
-  EXPECT_EQ(Prove(4, 3).status().code(), Code::kUnavailable) << "nor is a later part indexed";
+  EXPECT_EQ(Prove(4, 3, "k").status().code(), Code::kUnavailable) << "nor is a later part indexed";
   Put(2);
   EXPECT_EQ(Prove(5).value().entries.at(0).version, 4U);
   host_.machine.SetUndoLimit(0);
   EXPECT_EQ(Prove(6, 5).value().entries.at(0).version, 4U) << "the state is kept for later parts";
   EXPECT_FALSE(host_.index);
-  EXPECT_EQ(Prove(6, 2).value().entries.at(0).version, 1U);
+  EXPECT_EQ(Prove(6, 3).value().entries.at(0).version, 2U) << "a named revision is not declined";
   EXPECT_TRUE(host_.index);
+}
+
+TEST_F(EngineReadsTest, ALatePartOfAProofNeedsNoIndex) {
+  host_.env.sizes.part.entries = 1;
+  Apply({.key = "a", .value = "value"});
+  Put(1);
+  ASSERT_TRUE(Prove(3).ok());
+  Put(1);
+  host_.now += 30 * kSecond;
+  Turn();
+  EXPECT_EQ(Prove(4, 3, "k").value().entries.at(0).version, 1U);
+  EXPECT_FALSE(host_.index);
 }
 
 }  // namespace

@@ -163,6 +163,7 @@ Result<BlockPtr> Process::ReadBlock(Slot slot) {
 }
 
 std::size_t Process::ReadBlockBytes(Slot slot, std::size_t offset, std::span<char> bytes) {
+  CAIRN_CHECK(slot > node_.disk.base_slot(), "values of the base come from its file");
   const Result<BlockPtr> block = ReadBlock(slot);
   return block.ok() ? block.value()->encoded.copy(bytes.data(), bytes.size(), offset) : 0;
 }
@@ -193,12 +194,6 @@ std::unique_ptr<const kv::TableView> Process::Snapshot() {
 Status Process::DiscardIndex() {
   node_.index = {};
   return Status::Ok();
-}
-
-void Process::ReclaimIndex() {
-  if (open_index_ == nullptr) {
-    node_.index = {};
-  }
 }
 
 }  // namespace cairn::sim

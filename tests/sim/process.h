@@ -42,10 +42,11 @@ class Process final : engine::TurnHost, engine::Clock, engine::Storage {
   const kv::Base& Base() override;
   std::unique_ptr<const kv::TableView> Snapshot() override;
   std::uint64_t SnapshotGeneration() override { return node_.machine->applied() / 16; }
-  Result<kv::Table*> OpenIndex() override { return open_index_ = &node_.index; }
+  Result<kv::Table*> OpenIndex() override { return &node_.index; }
   Status DiscardIndex() override;
   void DeferIndexMerges(bool /*defers*/) override {}
-  void ReclaimIndex() override;
+  void ShrinkIndex() override {}
+  void DeleteIndex() override { node_.index = {}; }
   [[nodiscard]] bool IsReclaimingIndex() const override { return false; }
 
   /// Serves a Hello, or spends the time that a call for the chain takes.
@@ -56,7 +57,6 @@ class Process final : engine::TurnHost, engine::Clock, engine::Storage {
   SimulatedNode& node_;
   Random random_;
   kv::Base base_;
-  kv::Table* open_index_ = nullptr;
   Micros sync_ = 0;
   bool is_durable_ = false;
   bool is_in_background_ = false;
