@@ -429,6 +429,43 @@ Status CheckGetWithProof(const Words& words) {
                            : CheckProofPath(words.file, "proof");
 }
 
+struct SavedParts {
+  std::vector<std::string> files;
+  std::size_t count = 0;
+  Revision first = 0;
+  Revision revision = 0;
+  std::string cluster_key;
+};
+
+int ReportSaved(const Invocation& verb, const char* op, bool of_changes, bool is_absent,
+                const SavedParts& all) {
+  if (verb.json) {
+    text::Json json{{"op", op},
+                    {"ok", !is_absent},
+                    {"error", is_absent ? text::Json(CodeName(Code::kNotFound)) : text::Json()},
+                    {"cluster_key", all.cluster_key},
+                    {"files", all.files},
+                    {"revision", all.revision},
+                    {"count", all.count}};
+    if (of_changes) {
+      json["from_revision"] = all.first;
+    }
+    *verb.streams.out << text::Dump(json) << "\n";
+  } else {
+    *verb.streams.err << (!is_absent   ? ""
+                          : of_changes ? "the key has no changes; "
+                                       : "there is no such key; ")
+                      << "the proof for revision"
+                      << (of_changes ? "s " + std::to_string(all.first) + " to " : " ")
+                      << all.revision << " is in " << all.files.front()
+                      << (all.files.size() == 1
+                              ? ""
+                              : " and its further parts up to " + all.files.back())
+                      << "; to verify it, you need the cluster key " << all.cluster_key << "\n";
+  }
+  return Written(verb.streams, is_absent ? Code::kNotFound : Code::kOk);
+}
+
 }  // namespace
 
 int GetWithProof(const Invocation& verb, const Words& words, bool of_changes) {
@@ -438,13 +475,9 @@ int GetWithProof(const Invocation& verb, const Words& words, bool of_changes) {
       !usable.ok()) {
     return Reject(verb, op, usable);
   }
-  std::vector<std::string> files;
-  std::size_t count = 0;
-  Revision first = 0;
-  Revision revision = 0;
-  std::string cluster_key;
+  SavedParts all;
   const auto next_file = [&] {
-    return words.file + (files.empty() ? "" : ".part" + std::to_string(files.size() + 1));
+    return words.file + (all.files.empty() ? "" : ".part" + std::to_string(all.files.size() + 1));
   };
   const auto save = [&](const client::HeadMemory::Met& part) {
     const std::string file = next_file();
@@ -453,11 +486,11 @@ int GetWithProof(const Invocation& verb, const Words& words, bool of_changes) {
                 ? config::SaveText(storage::AbsolutePath(file), chain::FormatProof(part.proof))
                 : saved;
     if (saved.ok()) {
-      first = files.empty() ? part.proven.statement->question.begin.revision : first;
-      files.push_back(file);
-      count += part.proven.statement->entries.size() + part.proven.statement->events.size();
-      revision = part.proven.statement->question.revision;
-      cluster_key = part.proven.head.head.origin;
+      all.first = all.files.empty() ? part.proven.statement->question.begin.revision : all.first;
+      all.files.push_back(file);
+      all.count += part.proven.statement->entries.size() + part.proven.statement->events.size();
+      all.revision = part.proven.statement->question.revision;
+      all.cluster_key = part.proven.head.head.origin;
       PrintNews(verb, part);
     }
     if (saved.ok() && !verb.json) {
@@ -471,39 +504,16 @@ int GetWithProof(const Invocation& verb, const Words& words, bool of_changes) {
                                      save);
   if (!status.ok()) {
     return Reject(verb, op,
-                  files.empty()
+                  all.files.empty()
                       ? status
-                      : Status(status.code(),
-                               status.message() + "; the proof ends early, with " + files.back()));
+                      : Status(status.code(), status.message() + "; the proof ends early, with " +
+                                                  all.files.back()));
   }
   if (FileExists(next_file())) {
     *verb.streams.err << next_file()
                       << " is left from an earlier run, and is no part of this proof\n";
   }
-  const bool is_absent = count == 0 && !words.is_range();
-  if (verb.json) {
-    text::Json json{{"op", op},
-                    {"ok", !is_absent},
-                    {"error", is_absent ? text::Json(CodeName(Code::kNotFound)) : text::Json()},
-                    {"cluster_key", cluster_key},
-                    {"files", files},
-                    {"revision", revision},
-                    {"count", count}};
-    if (of_changes) {
-      json["from_revision"] = first;
-    }
-    *verb.streams.out << text::Dump(json) << "\n";
-  } else {
-    *verb.streams.err << (!is_absent   ? ""
-                          : of_changes ? "the key has no changes; "
-                                       : "there is no such key; ")
-                      << "the proof for revision"
-                      << (of_changes ? "s " + std::to_string(first) + " to " : " ") << revision
-                      << " is in " << files.front()
-                      << (files.size() == 1 ? "" : " and its further parts up to " + files.back())
-                      << "; to verify it, you need the cluster key " << cluster_key << "\n";
-  }
-  return Written(verb.streams, is_absent ? Code::kNotFound : Code::kOk);
+  return ReportSaved(verb, op, of_changes, all.count == 0 && !words.is_range(), all);
 }
 
 int PutWithReceipt(const Invocation& verb, const Words& words,
