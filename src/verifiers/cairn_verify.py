@@ -1241,7 +1241,7 @@ def _run(options: argparse.Namespace) -> int:
 
 class _Once(argparse.Action):
     def __call__(self, parser: Any, options: Any, value: Any, name: Optional[str] = None) -> None:
-        if getattr(options, self.dest) is not None:
+        if getattr(options, self.dest) not in (None, value):
             parser.error(f"{name} is given twice; run the command once for each value")
         setattr(options, self.dest, value)
 
