@@ -99,7 +99,7 @@ TEST_F(SkipsTest, ACallInTheGapIsCompactedThoughItGoesOn) {
   for (const api::View view : {api::View::kAt, api::View::kVersions, api::View::kChanges}) {
     for (const Revision lost : {Revision{6}, kJump - 1}) {
       EXPECT_EQ(CodeOf(view, lost), Code::kCompacted);
-      EXPECT_EQ(history_.FirstAfter(CallOf(view, lost)), kJump + 1);
+      EXPECT_EQ(FirstReadable(machine_, {}, CallOf(view, lost)), kJump + 1);
     }
   }
   EXPECT_EQ(CodeOf(api::View::kChanges, 5, 1), Code::kCompacted);
@@ -116,7 +116,7 @@ TEST_F(SkipsTest, ACompactionInTheGapNamesARevisionThatCanBeRead) {
                                                         std::to_string(kJump) +
                                                         ": that is the first one that can be read");
   EXPECT_TRUE(history_.Read({.from = "k", .view = api::View::kAt, .revision = kJump}).ok());
-  EXPECT_EQ(history_.FirstAfter(call), kJump + 1);
+  EXPECT_EQ(FirstReadable(machine_, {}, call), kJump + 1);
   const api::RangeCall watch{.from = "k", .view = api::View::kChanges, .revision = 2};
   EXPECT_NE(history_.Read(watch).status().message().find(std::to_string(kJump + 1)),
             std::string::npos);
@@ -127,8 +127,8 @@ TEST_F(SkipsTest, ACompactionToTheEndOfTheGapNamesARevisionThatCanBeWatched) {
   ++sequence_;
   const Request compact{7, sequence_, sequence_, 0, Op::kCompact, "", api::EncodeCompaction(kJump)};
   ASSERT_EQ(Add({compact}).code, Code::kOk);
-  EXPECT_EQ(history_.FirstAfter({.view = api::View::kAt, .revision = 2}), kJump);
-  EXPECT_EQ(history_.FirstAfter({.view = api::View::kChanges, .revision = 2}), kJump + 1);
+  EXPECT_EQ(FirstReadable(machine_, {}, {.view = api::View::kAt, .revision = 2}), kJump);
+  EXPECT_EQ(FirstReadable(machine_, {}, {.view = api::View::kChanges, .revision = 2}), kJump + 1);
 }
 
 TEST_F(SkipsTest, AWatchInBlocksThatWereInDoubtIsCompactedAndAReadIsNot) {
