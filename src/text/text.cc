@@ -1,5 +1,7 @@
 #include "text/text.h"
 
+#include <openssl/evp.h>
+
 #include <algorithm>
 #include <array>
 #include <cstdint>
@@ -61,9 +63,6 @@ void AppendEscape(std::uint8_t byte, std::string* text) {
   *text += escape.data();
 }
 
-constexpr std::string_view kDigits =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
 }  // namespace
 
 bool IsUtf8(std::string_view bytes) {
@@ -86,38 +85,25 @@ std::string Lower(std::string_view bytes) {
 }
 
 std::string Base64(std::string_view bytes) {
-  std::string text;
-  text.reserve((bytes.size() + 2) / 3 * 4);
-  for (std::size_t at = 0; at < bytes.size(); at += 3) {
-    const std::size_t count = std::min<std::size_t>(3, bytes.size() - at);
-    std::uint32_t group = 0;
-    for (std::size_t i = 0; i < 3; ++i) {
-      group = (group << 8) | (i < count ? ByteAt(bytes, at + i) : 0U);
-    }
-    for (std::size_t i = 0; i < 4; ++i) {
-      text.push_back(i <= count ? kDigits[(group >> (18 - 6 * i)) & 63] : '=');
-    }
-  }
+  std::string text((bytes.size() + 2) / 3 * 4, '\0');
+  EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()),
+                  reinterpret_cast<const unsigned char*>(bytes.data()),
+                  static_cast<int>(bytes.size()));
   return text;
 }
 
 std::optional<std::string> FromBase64(std::string_view text) {
-  if (text.size() % 4 != 0) {
+  std::string bytes(text.size() / 4 * 3, '\0');
+  if (text.empty()) {
+    return bytes;
+  }
+  if (text.size() % 4 != 0 || EVP_DecodeBlock(reinterpret_cast<unsigned char*>(bytes.data()),
+                                              reinterpret_cast<const unsigned char*>(text.data()),
+                                              static_cast<int>(text.size())) < 0) {
     return std::nullopt;
   }
-  std::string bytes;
-  for (std::size_t at = 0; at < text.size(); at += 4) {
-    std::uint32_t group = 0;
-    for (std::size_t i = 0; i < 4; ++i) {
-      const std::size_t digit = kDigits.find(text[at + i]);
-      group =
-          (group << 6) | (digit == std::string_view::npos ? 0U : static_cast<std::uint32_t>(digit));
-    }
-    for (const int shift : {16, 8, 0}) {
-      bytes.push_back(static_cast<char>(group >> shift));
-    }
-  }
   bytes.resize(bytes.size() - (text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0));
+  // OpenSSL tolerates white space and misplaced padding, so only the canonical form is accepted here.
   return Base64(bytes) == text ? std::optional(std::move(bytes)) : std::nullopt;
 }
 
