@@ -13,7 +13,9 @@ namespace {
 
 /// If the node has not applied a read point after this time, the client asks another node.
 constexpr Micros kReadPointTimeout = 2 * kSecond;
-constexpr Micros kUndoFor = 60 * kSecond;
+/// A client repeats a declined proof within the first time, and fetches its next part within the second.
+constexpr Micros kProofRetryTime = 5 * kSecond;
+constexpr Micros kProofPartTime = 60 * kSecond;
 constexpr std::size_t kMaxDeclined = 64;
 
 bool IsOneKey(const api::RangeCall& range) { return range.to == api::KeyAfter(range.from); }
@@ -134,12 +136,11 @@ replica::StatementSources Reads::ForStatements(const TimeIsUp& time_is_up) {
   sources.base = env_->storage->Base();
   sources.block = std::bind_front(&Storage::ReadBlock, env_->storage);
   sources.recent = [this](api::RangeCall range) {
-    // The next statement may continue a range, even after its snapshot has expired.
-    const bool is_past = range.revision < env_->machine->revision();
-    range.goes_on = is_past || !IsOneKey(range);
+    // The next statement may continue a range. The caller has checked for compactions.
+    range.goes_on = !IsOneKey(range) || range.revision < env_->machine->revision();
     auto part = ReadRecent(range, /*may_rewind=*/true, env_->sizes.part);
-    if (part && (!part->next.empty() || (is_past && undo_until_ != 0))) {
-      ExpectRecentReads();
+    if (auto* const kept = snapshots_.Find(range.revision); kept != nullptr && !kept->is_spare) {
+      kept->timeout = kProofPartTime;
     }
     return part;
   };
@@ -162,15 +163,15 @@ bool Reads::PrefersNewerHead(const api::RangeCall& range, bool is_of_the_head) {
                     first.range.from < range.from;
            });
   }
-  ExpectRecentReads();
+  ExpectRecentReads(kProofRetryTime);
   if (range.revision < undo_since_ && declined_.size() < kMaxDeclined) {
-    declined_.push_back({range, now + kUndoFor});
+    declined_.push_back({range, now + kProofPartTime});
   }
   return range.revision < undo_since_;
 }
 
-void Reads::ExpectRecentReads() {
-  if (std::exchange(undo_until_, env_->clock->Now() + kUndoFor) == 0) {
+void Reads::ExpectRecentReads(Micros time) {
+  if (std::exchange(undo_until_, std::max(undo_until_, env_->clock->Now() + time)) == 0) {
     undo_since_ = env_->machine->revision();
     env_->machine->SetUndoLimit(env_->sizes.undo_bytes);
   }

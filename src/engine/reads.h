@@ -27,8 +27,8 @@ class Reads {
   std::size_t Serve(door::InboundCall& call, NodeId leader, const TimeIsUp& time_is_up);
   /// Returns the sources from which statements read blocks and entries. They refer to `time_is_up`.
   [[nodiscard]] replica::StatementSources ForStatements(const TimeIsUp& time_is_up);
-  /// Turns the undo log on for a minute. It costs each put a read.
-  void ExpectRecentReads();
+  /// Turns the undo log on for at least this time. It costs each put a read.
+  void ExpectRecentReads(Micros time = 60 * kSecond);
 
   /// Calls `request` once for each author of new linearizable reads. It returns the token of a read point.
   void RequestReadPoints(const std::function<replica::Token(const Author&)>& request);

@@ -13,7 +13,6 @@ namespace {
 /// Each generation keeps two overlays in memory (storage/state/state.h).
 constexpr std::size_t kMaxGenerations = 4;
 constexpr std::size_t kMaxSnapshots = 256;
-constexpr Micros kSnapshotTimeout = 10 * kSecond;
 
 }  // namespace
 
@@ -89,7 +88,7 @@ bool Snapshots::FitsUndoLog() {
 void Snapshots::Expire(Micros now) {
   // A state from before the base may refer to values in pruned blocks.
   std::erase_if(kept_, [now, &base = env_->storage->Base()](const Snapshot& one) {
-    return now >= one.last_read + kSnapshotTimeout || one.slot < base.slot ||
+    return now >= one.last_read + one.timeout || one.slot < base.slot ||
            one.revision < base.revision;
   });
 }

@@ -22,7 +22,8 @@ class Snapshots {
     std::unique_ptr<const kv::RewoundTable> rewound = nullptr;
     std::size_t rewound_bytes = 0;
     Micros last_read = 0;
-    bool is_spare = false;  ///< Its last reader has reached the end of its range.
+    Micros timeout = 10 * kSecond;  ///< The state is dropped if nobody reads it for this long.
+    bool is_spare = false;          ///< Its last reader has reached the end of its range.
   };
 
   explicit Snapshots(const Environment* env) : env_(env) {}
