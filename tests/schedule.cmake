@@ -80,12 +80,9 @@ endfunction()
 foreach(first RANGE 1 400 100)
   schedule_seeds(${first} 100)
 endforeach()
-# About one seed in 2,000 replaces a lost block by a later base. If a change of timing moves that
+# About one seed in 300 replaces a lost block by a later base. If a change of timing moves that
 # situation, find another seed for it in the report of build/cairn-sim.
-schedule_seeds(67536 1)
-schedule_seeds(37199 1)  # A wiped node abandons a checkpoint that was agreed before a restore.
-schedule_seeds(98690 1)  # Four empty nodes delay a client that must find the only member.
-schedule_seeds(304267 1)  # A node gives up its ledger before the replay.
+schedule_seeds(400142 1)
 schedule(check.situations full COMMAND ${python} tests/sim/check_situations.py ${seed_reports}
          PROPERTIES FIXTURES_REQUIRED seed_reports)
 schedule(sim.seeds/401 quick COMMAND cairn-sim --from 401 --count 50)

@@ -58,7 +58,7 @@ class AuditorsDemands(ProcessTest):
         met = {"--key": "k1", "--value": "v", "--head": "head", "--slot": "39", "--prefix": "k",
                "--max-age": "9999999999"}
         whole = ["whole", *(word for pair in met.items() for word in pair)]
-        commands = [whole, *([*whole, *pair] for pair in met.items())]
+        commands = [whole, *([*whole, name, value + "0"] for name, value in met.items())]
         commands += [["whole", "--key", "k1", name, ""]
                      for name in ("--value", "--head", "--absent", "--slot", "--max-age")]
         for results in (python_results(commands, **self.options), list(map(self.cairn, commands))):
