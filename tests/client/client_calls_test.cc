@@ -198,6 +198,21 @@ TEST_F(ClientCallsTest, AReadOfThePastWaitsForItsNodeToRestart) {
   EXPECT_EQ(result.slot, 7U);
 }
 
+TEST_F(ClientCallsTest, RetriesOfAReadOfThePastReachTheOnlyNodeThatServes) {
+  Options options = Preferring(1);
+  options.timeout = 300'000;
+  fake_.SetAnswers([](const api::CallBody&) { return FakeCluster::NoMajority(); });
+  for (NodeId slow = 1; slow <= 4; ++slow) {
+    fake_.nodes[slow].delay = 200'000;
+  }
+  fake_.nodes[5].answer = [](const api::CallBody&) { return api::RangePart{.slot = 7}; };
+  Client client(fake_.cluster, options, fake_.MakeEnvironment());
+  RangeRead read;
+  const Status status =
+      client.Range({.view = api::View::kAt, .revision = 2}, 0, [](const api::Entry&) {}, &read);
+  EXPECT_TRUE(status.ok()) << status.message();
+}
+
 TEST_F(ClientCallsTest, AfterARetryAScanStaysWithTheNodeThatAnswered) {
   const Micros serves_at = fake_.now + client_.timeout() * 3 / 2;
   int pages = 0;
