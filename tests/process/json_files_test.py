@@ -19,6 +19,7 @@ from help_test import helps  # noqa: E402
 COMMANDS = """
 put k v --receipt >
 get k --config <config
+history k --proof >
 receipt --of k -o >
 receipt --of k --archive <archive
 receipt refresh <receipt
@@ -27,7 +28,7 @@ head check <head <head
 head evidence <evidence --cluster-key {forked}
 head witness <head
 head join <head <lines
-prove verify <receipt --value <value
+prove verify <receipt --value <value --head <head
 prove show <receipt
 backup >
 backup > --after <backup
