@@ -21,7 +21,6 @@ packages: debootstrap git iproute2
 import argparse
 import contextlib
 import json
-import os
 import pathlib
 import platform
 import random
@@ -29,134 +28,33 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 
-REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
+from lib.roots import (ENVIRONMENT, REPOSITORY, Failure, Root, attempt, parse_with_root_options,
+                       run, run_isolated)
+
 sys.path.append(str(REPOSITORY / "tests" / "process"))
 
 from ports import Ports  # noqa: E402
 from readme_test import type_session  # noqa: E402
 
 SYSTEMS = ("bookworm", "trixie")
-SECURITY = "http://deb.debian.org/debian-security"
 STEPS = ("demo", "keys", "data", "test", "package")
 SCRIPTS = {"demo": ["scripts/demo.sh"], "keys": ["scripts/demo.sh", "--keys"],
            "test": [".ci/run"]}
-ENVIRONMENT = {
-    "PATH": "/usr/sbin:/usr/bin:/sbin:/bin",
-    "HOME": "/root",
-    **{name: value for name, value in os.environ.items() if name.lower().endswith("_proxy")},
-}
 # Each start and stop leaves a table, and RocksDB merges three or four.
 MOST_LIVES = 12
 
 
-class Failure(Exception):
-    pass
-
-
-def run(*words, **options):
-    """The command's standard output."""
-    done = subprocess.run([str(word) for word in words], capture_output=True, **options)
-    if done.returncode != 0:
-        said = (done.stdout[-2000:] + done.stderr[-2000:]).decode(errors="replace")
-        raise Failure(f"{' '.join(map(str, words))}: exit code {done.returncode}\n{said}")
-    return done.stdout
-
-
-def attempt(title, work, *arguments):
-    """Whether the work succeeds; says when it begins and how it ends."""
-    print(f"{title} ...", flush=True)
-    start = time.monotonic()
-    try:
-        work(*arguments)
-    except Failure as failure:
-        print(f"{title}: FAILED: {failure}", flush=True)
-        return False
-    print(f"{title}: ok, {time.monotonic() - start:.0f} s", flush=True)
-    return True
-
-
-def bootstrap(system, path, mirror):
-    # debootstrap removes its own folder when it has finished.
-    if not (path / "etc/debian_version").exists() or (path / "debootstrap").exists():
-        run("unshare", "--mount", "debootstrap", "--variant=minbase", system, path,
-            *([mirror] if mirror else []))
-    # Debian's installer writes both files, and debootstrap writes neither.
-    for name, text in (
-            ("hosts", "127.0.0.1 localhost\n::1 localhost\n"),
-            ("apt/sources.list.d/security.list", f"deb {SECURITY} {system}-security main\n")):
-        if not (path / "etc" / name).exists():
-            (path / "etc" / name).write_text(text)
-
-
-class Root:
-    """One system. The clone is its /cairn, and /shared is the same folder in all of them."""
-
-    def __init__(self, folder, name):
-        self.name = name
-        self.path = folder / name
-        self.clone = self.path / "cairn"
-        self.shared = folder / "shared"
-
-    def prepare(self, mirror, commit):
-        bootstrap(self.name, self.path, mirror)
-        run("git", "init", self.clone)
-        run("git", "-C", self.clone, "fetch", "--update-shallow", REPOSITORY, "HEAD")
-        run("git", "-C", self.clone, "checkout", "--force", "--detach", commit)
-        run("git", "-C", self.clone, "clean", "-fdx", "--exclude=/build")
-
-    def mount(self):
-        """Requires: a mount namespace of our own."""
-        # Tests that mount a small disk need a / that is a mount point.
-        run("mount", "--bind", self.path, self.path)
-        run("mount", "-t", "proc", "proc", self.path / "proc")
-        for name in ("dev", "sys"):
-            run("mount", "--rbind", f"/{name}", self.path / name)
-        for folder in (self.shared, self.path / "shared"):
-            folder.mkdir(exist_ok=True)
-        run("mount", "--bind", self.shared, self.path / "shared")
-
-    def command(self, *words):
-        return ["chroot", str(self.path), "env", "--chdir=/cairn", *map(str, words)]
-
-    def script(self, *words):
-        """Runs a script of the clone, and shows what it says but for the compiler's progress."""
-        with subprocess.Popen(self.command(*words), env=ENVIRONMENT, stdin=subprocess.DEVNULL,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              errors="replace") as process:
-            for line in process.stdout:
-                if "] Building " not in line and "] Linking " not in line:
-                    print(f"  {self.name}| {line}", end="", flush=True)
-        if process.returncode != 0:
-            raise Failure(f"exit code {process.returncode}")
-
-    def build(self):
-        self.script("scripts/build.sh")
-        program = (self.clone / "build/cairn").read_bytes()
-        if platform.machine() == "x86_64" and b"__wrap__ZN7rocksdb6crc32c" not in program:
-            raise Failure("the build has gone on without the fast CRC-32C")
+def build(root):
+    root.script("scripts/build.sh")
+    program = (root.clone / "build/cairn").read_bytes()
+    if platform.machine() == "x86_64" and b"__wrap__ZN7rocksdb6crc32c" not in program:
+        raise Failure("the build has gone on without the fast CRC-32C")
 
 
 class PackageRoot(Root):
     """A fresh copy of a bare system. Its /cairn has the packages, and no clone."""
-
-    def __init__(self, folder, name):
-        super().__init__(folder, f"{name}-package")
-        self.system = name
-
-    def renew(self, mirror):
-        """Requires: none of the mounts."""
-        bare = self.path.with_name(f"{self.system}-bare")
-        bootstrap(self.system, bare, mirror)
-        run("rm", "-rf", "--one-file-system", self.path)
-        run("cp", "-a", bare, self.path)
-        self.clone.mkdir()
-
-    def shell(self, line):
-        return run(*self.command("sh", "-ec", line), stdin=subprocess.DEVNULL,
-                   env={**ENVIRONMENT, "DEBIAN_FRONTEND": "noninteractive"}).decode()
 
     def install(self, packages):
         for package in packages:
@@ -200,8 +98,9 @@ def package_steps(root, packages, step):
         if not step(f"{root.name}: scripts/package.sh", root.script, "scripts/package.sh"):
             return
         packages = list(root.clone.glob("build/*.deb"))
-    bare = PackageRoot(root.path.parent, root.name)
-    bare.mount()
+    bare = PackageRoot(root.options, root.system, f"{root.name}-package")
+    if not step(f"{bare.name}: a bare root for the package", bare.prepare_fresh):
+        return
     if step(f"{bare.name}: apt install ./cairn_*.deb", bare.install, packages):
         step(f"{bare.name}: Getting started", bare.get_started)
         step(f"{bare.name}: the service", bare.serve)
@@ -321,7 +220,9 @@ def run_steps(roots, steps, packages):
         return title not in failed
 
     for root in [] if packages else roots:
-        root.mount()
+        if not (step(f"{root.name}: a root in {root.path}", root.prepare)
+                and step(f"{root.name}: a clone of HEAD", root.check_out)):
+            return failed
     for name in steps:
         if name == "package":
             for root in roots:
@@ -329,7 +230,7 @@ def run_steps(roots, steps, packages):
         elif name in SCRIPTS:
             for root in roots:
                 step(f"{root.name}: {' '.join(SCRIPTS[name])}", root.script, *SCRIPTS[name])
-        elif all(step(f"{root.name}: scripts/build.sh", root.build) for root in roots):
+        elif all(step(f"{root.name}: scripts/build.sh", build, root) for root in roots):
             for nodes in (1, 3):
                 for home, abroad in (roots, roots[::-1]):
                     step(f"data of {nodes} node(s) from {home.name} to {abroad.name} and back",
@@ -342,15 +243,10 @@ def parse_options():
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--system", choices=SYSTEMS, help="only this one, and without `data`")
     parser.add_argument("--steps", nargs="+", choices=STEPS, help="only these")
-    parser.add_argument("--roots", type=pathlib.Path, metavar="DIR",
-                        help="keep the roots in DIR/bookworm and DIR/trixie, and use those that "
-                             "are there, with their packages and builds")
     parser.add_argument("--deb", nargs="+", type=pathlib.Path, metavar="FILE",
                         help="only the step `package`, with this cairn_*.deb (and cairn-dev_*.deb) "
                              "in the place of a build; needs --system")
-    parser.add_argument("--mirror", metavar="URL", help="instead of the default of debootstrap")
-    parser.add_argument("--inside", type=pathlib.Path, help=argparse.SUPPRESS)
-    options = parser.parse_args()
+    options = parse_with_root_options(parser)
     if options.system and "data" in (options.steps or ()):
         parser.error("the step `data` needs both systems")
     if options.deb:
@@ -360,38 +256,15 @@ def parse_options():
             parser.error(f"there is no {missing[0]}")
         options.steps = ["package"]
     options.steps = options.steps or [s for s in STEPS if s != "data" or not options.system]
-    if os.geteuid() != 0:
-        parser.error("only root can make and enter a root")
     return options
 
 
-def main():
-    options = parse_options()
-    names = [options.system] if options.system else SYSTEMS
-    if options.inside:
-        roots = [Root(options.inside, name) for name in names]
-        failed = run_steps(roots, options.steps, options.deb)
-        print(f"Failed: {'; '.join(failed)}" if failed else "All steps are green.")
-        return 1 if failed else 0
-    commit = run("git", "-C", REPOSITORY, "rev-parse", "HEAD").decode().strip()
-    # This process sees none of the mounts, so that deleting the roots can't reach beyond them.
-    with tempfile.TemporaryDirectory(prefix="cairn-debian-", dir="/var/tmp") as temporary:
-        folder = (options.roots or pathlib.Path(temporary)).resolve()
-        folder.mkdir(parents=True, exist_ok=True)
-        for name in names:
-            if not options.deb and not attempt(
-                    f"{name}: a root with {commit[:7]} in {folder / name}",
-                    Root(folder, name).prepare, options.mirror, commit):
-                return 1
-            if "package" in options.steps and not attempt(
-                    f"{name}: a bare root for the package",
-                    PackageRoot(folder, name).renew, options.mirror):
-                return 1
-        # The shell is process 1 there, and reaps orphans.
-        return subprocess.call(["unshare", "--mount", "--pid", "--kill-child", "--mount-proc",
-                                "sh", "-c", '"$@"; exit $?', "sh", sys.executable, "-B", __file__,
-                                *sys.argv[1:], "--inside", str(folder)])
+def main(options):
+    roots = [Root(options, system) for system in SYSTEMS if options.system in (None, system)]
+    failed = run_steps(roots, options.steps, options.deb)
+    print(f"Failed: {'; '.join(failed)}" if failed else "All steps are green.")
+    return 1 if failed else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(run_isolated(main, parse_options()))
