@@ -56,31 +56,43 @@ pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
+if(Protobuf_VERSION VERSION_GREATER_EQUAL 4)  # It needs Abseil, which CMake's module leaves out.
+  pkg_check_modules(PROTOBUF_ABSEIL REQUIRED IMPORTED_TARGET protobuf)
+  target_link_libraries(protobuf::libprotobuf INTERFACE PkgConfig::PROTOBUF_ABSEIL)
+endif()
+find_path(CPPZMQ_INCLUDE_DIR zmq.hpp REQUIRED)
+target_include_directories(PkgConfig::ZMQ INTERFACE ${CPPZMQ_INCLUDE_DIR})
 
 # The exception is RocksDB: only in its archive can the linker replace its slow CRC-32C
 # (storage/files/checksum.h). Where that does not link, the shared library serves. It also serves the
 # sanitizers, which tell library code from ours by its file.
-find_library(ROCKSDB_ARCHIVE librocksdb.a)
+find_path(ROCKSDB_INCLUDE_DIR rocksdb/db.h REQUIRED)
+find_library(ROCKSDB_LIBRARY rocksdb REQUIRED)
+cmake_path(GET ROCKSDB_LIBRARY PARENT_PATH rocksdb_directory)
+# An archive in another directory may be of another version than the headers.
+find_library(ROCKSDB_ARCHIVE librocksdb.a PATHS ${rocksdb_directory} NO_DEFAULT_PATH)
 set(rocksdb_static ${ROCKSDB_ARCHIVE} snappy z bz2 lz4 zstd Threads::Threads)
 set(crc32c _ZN7rocksdb6crc32c6ExtendEjPKcm)
 if(ROCKSDB_ARCHIVE AND NOT CAIRN_SANITIZE)
   include(CheckCXXSourceCompiles)
+  set(CMAKE_REQUIRED_INCLUDES ${ROCKSDB_INCLUDE_DIR})
   set(CMAKE_REQUIRED_LIBRARIES ${rocksdb_static})
   set(CMAKE_REQUIRED_LINK_OPTIONS -Wl,--require-defined=${crc32c})
   check_cxx_source_compiles("#include <rocksdb/db.h>
                              int main() { return rocksdb::DestroyDB({}, {}).ok(); }"
                             CAIRN_WRAP_CRC32C)
+  unset(CMAKE_REQUIRED_INCLUDES)
   unset(CMAKE_REQUIRED_LIBRARIES)
   unset(CMAKE_REQUIRED_LINK_OPTIONS)
 endif()
 add_library(cairn_rocksdb INTERFACE)
+target_include_directories(cairn_rocksdb SYSTEM INTERFACE ${ROCKSDB_INCLUDE_DIR})
 if(CAIRN_WRAP_CRC32C)
   target_link_libraries(cairn_rocksdb INTERFACE ${rocksdb_static})
   target_link_options(cairn_rocksdb INTERFACE -Wl,--wrap=${crc32c} -Wl,--undefined=__wrap_${crc32c})
   target_compile_definitions(cairn_rocksdb INTERFACE CAIRN_WRAP_CRC32C)
 else()
-  find_library(ROCKSDB_SHARED rocksdb REQUIRED)
-  target_link_libraries(cairn_rocksdb INTERFACE ${ROCKSDB_SHARED})
+  target_link_libraries(cairn_rocksdb INTERFACE ${ROCKSDB_LIBRARY})
 endif()
 
 # cairn_library(NAME FOLDERS folder... USES library... [COLD]): one library of these folders and their
@@ -131,6 +143,8 @@ cairn_library(core FOLDERS src/paxos src/kv src/bolt src/checkpoint src/backup s
 cairn_library(engine FOLDERS src/engine USES cairn_core)
 cairn_library(storage FOLDERS storage USES cairn_core cairn_rocksdb Threads::Threads)
 cairn_library(config FOLDERS src/config USES cairn_base COLD)  # with the headers of toml++ alone
+target_include_directories(cairn_config SYSTEM PRIVATE
+                           $<TARGET_PROPERTY:tomlplusplus::tomlplusplus,INTERFACE_INCLUDE_DIRECTORIES>)
 cairn_library(wire FOLDERS src/codec src/net/wire USES cairn_base cairn_proto PkgConfig::ZMQ)
 cairn_library(net FOLDERS src/net/http src/net/grpc src/net/peers
               USES cairn_wire cairn_core Boost::headers PkgConfig::NGHTTP2 OpenSSL::SSL)
@@ -165,7 +179,8 @@ cairn_library(cli FOLDERS src/cli USES cairn_server cairn_offline cairn_load CLI
 add_executable(cairn src/cli/main.cc)
 target_link_libraries(cairn PRIVATE cairn_cli)
 target_compile_options(cairn PRIVATE ${cold})
-set_target_properties(cairn PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+set_target_properties(cairn PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}
+                      INSTALL_RPATH_USE_LINK_PATH ON)
 add_custom_target(cairn_release
                   COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUT=${PROJECT_BINARY_DIR}
                           -DVERSION=${PROJECT_VERSION} -P ${PROJECT_SOURCE_DIR}/scripts/cmake/release.cmake
@@ -174,12 +189,12 @@ add_dependencies(cairn cairn_release)
 target_sources(cairn PRIVATE ${PROJECT_BINARY_DIR}/release.cc)
 set_source_files_properties(${PROJECT_BINARY_DIR}/release.cc PROPERTIES
                             SKIP_UNITY_BUILD_INCLUSION ON)
-# The allocator. Requests are allocated and freed by the hundred, which exceeds glibc's per-thread
-# cache. RocksDB and ZeroMQ also free memory on other threads than the one that allocated it.
+# The optional allocator. Requests are allocated and freed by the hundred, which exceeds glibc's
+# per-thread cache. RocksDB and ZeroMQ also free memory on other threads than the one that allocated it.
 # mimalloc 3.0 (Debian 13) is left out: with it, a node that serves values of 1 MiB grows to 1 GiB
 # instead of 50 MiB (process.GreedyMemory).
-find_package(mimalloc REQUIRED)
-if(NOT CAIRN_SANITIZE AND mimalloc_VERSION VERSION_LESS 3)
+find_package(mimalloc QUIET)
+if(mimalloc_FOUND AND NOT CAIRN_SANITIZE AND mimalloc_VERSION VERSION_LESS 3)
   target_link_libraries(cairn PRIVATE mimalloc)
   target_compile_definitions(cairn PRIVATE CAIRN_MIMALLOC)
 endif()
@@ -196,8 +211,7 @@ add_library(cairn_library STATIC ${library_objects})
 set_target_properties(cairn_library PROPERTIES OUTPUT_NAME cairn EXPORT_NAME client
                       LINKER_LANGUAGE CXX)
 target_include_directories(cairn_library INTERFACE $<INSTALL_INTERFACE:include>)
-target_link_libraries(cairn_library INTERFACE protobuf::libprotobuf-lite OpenSSL::Crypto
-                      Threads::Threads)
+target_link_libraries(cairn_library INTERFACE OpenSSL::Crypto Threads::Threads)
 target_compile_features(cairn_library INTERFACE cxx_std_20)
 
 include(scripts/cmake/unity.cmake)

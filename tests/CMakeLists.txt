@@ -109,7 +109,7 @@ endif()
 # The simulator as a program: build/cairn-sim --seed N [--trace].
 add_executable(cairn-sim sim/main.cc)
 target_link_libraries(cairn-sim PRIVATE cairn_simulator CLI11::CLI11)
-if(NOT CAIRN_SANITIZE)
+if(mimalloc_FOUND AND NOT CAIRN_SANITIZE)
   target_link_libraries(cairn-sim PRIVATE mimalloc)  # without it, a third of a run is memory work
   target_compile_definitions(cairn-sim PRIVATE CAIRN_MIMALLOC)
 endif()

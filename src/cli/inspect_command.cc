@@ -1,6 +1,6 @@
 #include "cli/inspect_command.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <memory>

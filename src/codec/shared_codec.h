@@ -10,6 +10,7 @@
 
 #include <google/protobuf/arena.h>
 #include <google/protobuf/message_lite.h>
+#include <google/protobuf/stubs/common.h>
 
 #include <memory>
 #include <optional>
@@ -69,7 +70,11 @@ class FrameArena {
   template <typename Envelope>
   Envelope* New() {
     arena_.Reset();
+#if GOOGLE_PROTOBUF_VERSION >= 5027000
+    return google::protobuf::Arena::Create<Envelope>(&arena_);
+#else  // In Protobuf 3.21, Create would put the fields on the heap.
     return google::protobuf::Arena::CreateMessage<Envelope>(&arena_);
+#endif
   }
   /// Drops the last frame and parses the next one; null if the bytes are not a valid frame.
   template <typename Envelope>

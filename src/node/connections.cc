@@ -1,6 +1,6 @@
 #include "node/connections.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

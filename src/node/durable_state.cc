@@ -1,6 +1,6 @@
 #include "node/durable_state.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace cairn::node {
 

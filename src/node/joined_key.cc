@@ -1,6 +1,6 @@
 #include "node/joined_key.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/printable.h"
 #include "storage/files/files.h"

@@ -1,6 +1,6 @@
 #include "node/peer_plan.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>

@@ -1,6 +1,6 @@
 #include "offline/backup_chain.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 #include <variant>

@@ -1,6 +1,6 @@
 #include "offline/import_lines.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <initializer_list>

@@ -1,6 +1,6 @@
 #include "offline/new_cluster.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <future>

@@ -1,6 +1,6 @@
 #include "offline/new_cluster_words.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 #include "offline/quorum_loss_recovery.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 #include "offline/survivor_chain.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdlib>

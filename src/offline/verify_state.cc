@@ -1,6 +1,6 @@
 #include "offline/verify_state.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <functional>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "server/server_console.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

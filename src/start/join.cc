@@ -1,6 +1,6 @@
 #include "start/join.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>

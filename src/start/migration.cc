@@ -1,6 +1,6 @@
 #include "start/migration.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "start/open_directory.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "start/start_up.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>

@@ -1,6 +1,6 @@
 #include "start/transfer_loop.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <array>
 #include <memory>

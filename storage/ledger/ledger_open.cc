@@ -4,6 +4,7 @@
 #include "common/roster.h"
 #include "rocksdb/env.h"
 #include "storage/files/compaction_space.h"
+#include "storage/files/db_out_ptr.h"
 #include "storage/files/files.h"
 #include "storage/files/rocks.h"
 #include "storage/ledger/ledger_fragments.h"
@@ -102,13 +103,12 @@ Status Ledger::Impl::OpenDatabase(const Options& options, bool create) {
   // Every existing ledger is first opened read-only.
   LogOrderCheck order(directory, guarded);
   chosen.wal_filter = options.read_only ? &order : nullptr;
-  rocksdb::DB* opened = nullptr;
   const auto wanted = LedgerFamilies(chosen, path);
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   const rocksdb::Status status =
-      options.read_only ? rocksdb::DB::OpenForReadOnly(chosen, path, wanted, &handles, &opened)
-                        : rocksdb::DB::Open(chosen, path, wanted, &handles, &opened);
-  db.reset(opened);
+      options.read_only
+          ? rocksdb::DB::OpenForReadOnly(chosen, path, wanted, &handles, DbOutPtr(&db))
+          : rocksdb::DB::Open(chosen, path, wanted, &handles, DbOutPtr(&db));
   families = decltype(families)(handles.begin(), handles.end());
   is_head_moved = order.has_seen_moved_head();
   refusals->StopAtWrites({});

@@ -5,6 +5,7 @@
 
 #include "rocksdb/db.h"
 #include "rocksdb/sst_file_writer.h"
+#include "storage/files/db_out_ptr.h"
 #include "storage/files/files.h"
 #include "storage/files/quarantine.h"
 #include "storage/files/rocks.h"
@@ -47,9 +48,8 @@ class Builder {
     if (Status written = WriteTable(); !written.ok()) {
       return written;
     }
-    rocksdb::DB* opened = nullptr;
-    rocksdb::Status status = rocksdb::DB::Open(options_, path_, &opened);
-    const std::unique_ptr<rocksdb::DB> db(opened);
+    std::unique_ptr<rocksdb::DB> db;
+    rocksdb::Status status = rocksdb::DB::Open(options_, path_, DbOutPtr(&db));
     if (status.ok()) {
       rocksdb::IngestExternalFileOptions move;
       move.move_files = true;

@@ -11,6 +11,7 @@
 #include "rocksdb/env.h"
 #include "storage/files/background_work.h"
 #include "storage/files/compaction_space.h"
+#include "storage/files/db_out_ptr.h"
 #include "storage/files/files.h"
 #include "storage/files/left_open.h"
 #include "storage/files/rocks.h"
@@ -53,11 +54,8 @@ rocksdb::Status State::Impl::OpenDatabase() {
     chosen.table_properties_collector_factories.push_back(TallyCollectors());
     chosen.max_open_files *= 2;  // A count uses the tallies only if all tables can stay open.
   }
-  rocksdb::DB* opened = nullptr;
   if (options.read_only) {
-    rocksdb::Status status = rocksdb::DB::OpenForReadOnly(chosen, path, &opened);
-    db.reset(opened);
-    return status;
+    return rocksdb::DB::OpenForReadOnly(chosen, path, DbOutPtr(&db));
   }
   env = LimitCompactions(std::move(env), path, options.env == nullptr, &chosen);
   // Remove what a crash left of the writer's work.
@@ -65,8 +63,7 @@ rocksdb::Status State::Impl::OpenDatabase() {
   status = status.ok() ? RemoveEmptyLogs(chosen.env, path) : status;
   if (status.ok()) {
     refusals->StopAtWrites("could not open " + path + ": ");
-    status = rocksdb::DB::Open(chosen, path, &opened);
-    db.reset(opened);
+    status = rocksdb::DB::Open(chosen, path, DbOutPtr(&db));
     refusals->StopAtWrites({});
   }
   return status;

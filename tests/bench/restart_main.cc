@@ -30,6 +30,7 @@
 #include "config/cluster.h"
 #include "rocksdb/db.h"
 #include "start/start_up.h"
+#include "storage/files/db_out_ptr.h"
 #include "storage/ledger/ledger_impl.h"
 
 namespace cairn::node {
@@ -157,10 +158,9 @@ class Maker {
 }
 
 void Merge(const std::string& directory) {
-  rocksdb::DB* opened = nullptr;
-  auto status =
-      rocksdb::DB::Open(storage::LedgerOptions({}, false), directory + "/ledger", &opened);
-  const std::unique_ptr<rocksdb::DB> db(opened);
+  std::unique_ptr<rocksdb::DB> db;
+  auto status = rocksdb::DB::Open(storage::LedgerOptions({}, false), directory + "/ledger",
+                                  storage::DbOutPtr(&db));
   status = status.ok() ? db->CompactRange({}, nullptr, nullptr) : status;
   if (!status.ok()) {
     Stop(status.ToString());
@@ -169,8 +169,9 @@ void Merge(const std::string& directory) {
 
 [[noreturn]] void MeasureRaw(const std::string& directory) {
   const auto began = Clock::now();
-  rocksdb::DB* opened = nullptr;
-  if (const auto status = rocksdb::DB::OpenForReadOnly({}, directory + "/ledger", &opened);
+  std::unique_ptr<rocksdb::DB> db;
+  if (const auto status =
+          rocksdb::DB::OpenForReadOnly({}, directory + "/ledger", storage::DbOutPtr(&db));
       !status.ok()) {
     Stop(status.ToString());
   }
@@ -179,7 +180,7 @@ void Merge(const std::string& directory) {
   options.readahead_size = std::size_t{2} << 20;
   std::uint64_t bytes = 0;
   std::uint8_t sum = 0;
-  const std::unique_ptr<rocksdb::Iterator> at(opened->NewIterator(options));
+  const std::unique_ptr<rocksdb::Iterator> at(db->NewIterator(options));
   for (at->SeekToFirst(); at->Valid(); at->Next()) {
     bytes += at->value().size();
     sum ^= chain::Sha256(at->value().ToStringView()).bytes[0];

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "rocksdb/db.h"
+#include "storage/files/db_out_ptr.h"
 #include "storage/ledger/schema.h"
 
 namespace cairn::storage {
@@ -16,7 +17,6 @@ class LedgerEditor {
  public:
   /// `directory` is the node's data directory.
   explicit LedgerEditor(const std::string& directory) {
-    rocksdb::DB* db = nullptr;
     rocksdb::Options options;
     options.write_buffer_size = std::size_t{64} << 10;
     options.stats_dump_period_sec = 0;
@@ -28,8 +28,7 @@ class LedgerEditor {
     for (const std::string& name : names) {
       wanted.emplace_back(name, options);
     }
-    Check(rocksdb::DB::Open(options, directory + "/ledger", wanted, &families_, &db));
-    db_.reset(db);
+    Check(rocksdb::DB::Open(options, directory + "/ledger", wanted, &families_, DbOutPtr(&db_)));
   }
   /// Moves the alterations from the log to a table.
   ~LedgerEditor() {

@@ -1,6 +1,6 @@
 #include "cli/admin/import.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <memory>
 #include <optional>

@@ -90,14 +90,15 @@ Refusal FromJson(std::string_view json, google::protobuf::Message* message) {
   if (std::ranges::count(json, '{') > kMostObjects) {
     return {GrpcCode::kInvalidArgument, "the request has too many parts"};
   }
-  const google::protobuf::StringPiece text(json.data(), json.size());
   google::protobuf::util::JsonParseOptions options;
-  if (google::protobuf::util::JsonStringToMessage(text, message, options).ok()) {
+  if (google::protobuf::util::JsonStringToMessage({json.data(), json.size()}, message, options)
+          .ok()) {
     return {};
   }
   message->Clear();
   options.ignore_unknown_fields = true;
-  const auto status = google::protobuf::util::JsonStringToMessage(text, message, options);
+  const auto status =
+      google::protobuf::util::JsonStringToMessage({json.data(), json.size()}, message, options);
   if (!status.ok()) {
     return {GrpcCode::kInvalidArgument, std::string(status.message())};
   }
@@ -128,7 +129,7 @@ void JsonPieces::Begin(const FieldDescriptor* field) {
     return;
   }
   *out_ += object.array != nullptr ? "]," : object.is_empty ? "" : ",";
-  *out_ += '"' + field->name() + (field->is_repeated() ? "\":[" : "\":");
+  *out_ += '"' + std::string(field->name()) + (field->is_repeated() ? "\":[" : "\":");
   object = {.is_empty = false, .array = field->is_repeated() ? field : nullptr};
 }
 

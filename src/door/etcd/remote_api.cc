@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "common/check.h"
 #include "door/etcd/admission.h"
 #include "door/etcd/message_wire.h"
 #include "door/etcd/methods.h"
@@ -42,7 +43,9 @@ class GrpcChannel final : public Channel {
       pieces_ += FieldPrefix(*field, bytes);
     }
   }
-  void Add(const Message& piece) override { piece.AppendToString(&pieces_); }
+  void Add(const Message& piece) override {
+    CAIRN_CHECK(piece.AppendToString(&pieces_), "a chunk of a reply is smaller than 2 GiB");
+  }
   void Close() override {
     if (--depth_ == 0) {
       Flush();

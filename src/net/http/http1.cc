@@ -6,6 +6,7 @@
 #include <array>
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/status.hpp>
+#include <boost/version.hpp>
 #include <charconv>
 #include <limits>
 #include <optional>
@@ -54,6 +55,10 @@ class Parser final : public beast::http::basic_parser<true> {
       stream_->head().Add(ViewOf(name), ViewOf(value));
     }
   }
+#if BOOST_VERSION >= 109000
+  void on_trailer_field_impl(beast::http::field /*field*/, Text /*name*/, Text /*value*/,
+                             Error& /*error*/) override {}
+#endif
   std::size_t on_body_impl(Text body, Error& /*error*/) override {
     stream_->TakeBody(ViewOf(body), false);
     return body.size();

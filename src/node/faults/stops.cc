@@ -1,6 +1,6 @@
 #include "node/faults/stops.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 

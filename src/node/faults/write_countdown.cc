@@ -1,6 +1,6 @@
 #include "node/faults/write_countdown.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <string>

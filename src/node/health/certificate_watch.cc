@@ -1,6 +1,6 @@
 #include "node/health/certificate_watch.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 #include <sys/stat.h>
 

@@ -1,6 +1,6 @@
 #include "node/health/clock_watch.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace cairn::node {
 namespace {

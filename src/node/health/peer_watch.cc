@@ -1,6 +1,6 @@
 #include "node/health/peer_watch.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 #include "node/observe/member_news.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/printable.h"
 

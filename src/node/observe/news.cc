@@ -1,6 +1,6 @@
 #include "node/observe/news.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

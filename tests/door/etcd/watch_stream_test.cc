@@ -44,7 +44,7 @@ class WatchClient final : public Channel {
     stated = bytes;
   }
   void Add(const Message& piece) override {
-    piece.AppendToString(&open_);
+    EXPECT_TRUE(piece.AppendToString(&open_));
     unread += piece.ByteSizeLong();
     most_unread = std::max(most_unread, unread);
   }

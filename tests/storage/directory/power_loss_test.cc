@@ -12,6 +12,7 @@
 #include "rocksdb/db.h"
 #include "storage/directory/identity.h"
 #include "storage/directory/open_or_salvage.h"
+#include "storage/files/db_out_ptr.h"
 #include "storage/ledger/schema.h"
 #include "storage/ledger/torn_tail.h"
 #include "tests/storage/await_rocksdb.h"
@@ -222,9 +223,8 @@ void ExpectReadableOrRefusedByOlderRelease(const std::string& ledger) {
   if (!rocksdb::DB::ListColumnFamilies(options, ledger, &families).ok() || families.size() == 1) {
     return;
   }
-  rocksdb::DB* opened = nullptr;
-  ASSERT_TRUE(rocksdb::DB::OpenForReadOnly(options, ledger, &opened).ok());
-  const std::unique_ptr<rocksdb::DB> db(opened);
+  std::unique_ptr<rocksdb::DB> db;
+  ASSERT_TRUE(rocksdb::DB::OpenForReadOnly(options, ledger, DbOutPtr(&db)).ok());
   std::string bytes;
   ASSERT_TRUE(db->Get({}, HeadKey(), &bytes).ok());
   const Result<HeadRecord> head = DecodeHead(bytes);

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "storage/files/db_out_ptr.h"
 #include "storage/files/files.h"
 #include "storage/files/rocks.h"
 #include "tests/storage/forgetful_file_system.h"
@@ -18,9 +19,8 @@ TEST(AwaitRocksDbTest, WaitsForAFlushItsCompactionAndTheDeletionOfTheInputs) {
   options.env = env.get();
   options.create_if_missing = true;
   options.level0_file_num_compaction_trigger = 2;
-  rocksdb::DB* opened = nullptr;
-  ASSERT_TRUE(rocksdb::DB::Open(options, dir.path(), &opened).ok());
-  const std::unique_ptr<rocksdb::DB> db(opened);
+  std::unique_ptr<rocksdb::DB> db;
+  ASSERT_TRUE(rocksdb::DB::Open(options, dir.path(), DbOutPtr(&db)).ok());
   // These keys enclose the next one, so the compaction must rewrite both tables.
   ASSERT_TRUE(db->Put({}, "a", "old").ok());
   ASSERT_TRUE(db->Put({}, "z", "old").ok());

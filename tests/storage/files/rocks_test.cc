@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "rocksdb/table.h"
+#include "storage/files/db_out_ptr.h"
 #include "tests/storage/await_rocksdb.h"
 #include "tests/storage/temp_directory.h"
 
@@ -55,9 +56,8 @@ TEST(RocksTest, TablesAndBlobFilesStayWithinTheLimitOfOpenFiles) {
   options.max_open_files = 21;
   options.create_if_missing = options.enable_blob_files = true;
   const auto before = open_files();
-  rocksdb::DB* opened = nullptr;
-  ASSERT_TRUE(rocksdb::DB::Open(options, dir.path(), &opened).ok());
-  const std::unique_ptr<rocksdb::DB> db(opened);
+  std::unique_ptr<rocksdb::DB> db;
+  ASSERT_TRUE(rocksdb::DB::Open(options, dir.path(), DbOutPtr(&db)).ok());
   for (int key = 0; key < 40; ++key) {
     std::string value;
     ASSERT_TRUE(db->Put({}, std::to_string(key), "value").ok());

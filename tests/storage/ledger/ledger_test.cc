@@ -6,6 +6,7 @@
 
 #include "common/coding.h"
 #include "rocksdb/db.h"
+#include "storage/files/db_out_ptr.h"
 #include "storage/ledger/schema.h"
 #include "tests/common/contains.h"
 #include "tests/storage/await_rocksdb.h"
@@ -28,11 +29,10 @@ Status OpenError(const std::string& directory, const BlockPtr& genesis = Genesis
 
 /// Opens the database directly, without the ledger.
 void Tamper(const std::string& directory, const std::function<void(rocksdb::DB*)>& change) {
-  rocksdb::DB* db = nullptr;
-  ASSERT_TRUE(rocksdb::DB::Open({}, directory + "/ledger", &db).ok());
-  change(db);
+  std::unique_ptr<rocksdb::DB> db;
+  ASSERT_TRUE(rocksdb::DB::Open({}, directory + "/ledger", DbOutPtr(&db)).ok());
+  change(db.get());
   ASSERT_TRUE(db->Flush({}).ok());
-  delete db;
 }
 
 void DeleteFiles(const std::string& directory, const std::string& extension) {

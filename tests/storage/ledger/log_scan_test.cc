@@ -4,6 +4,7 @@
 
 #include "rocksdb/db.h"
 #include "rocksdb/write_batch.h"
+#include "storage/files/db_out_ptr.h"
 #include "tests/storage/temp_directory.h"
 
 namespace cairn::storage {
@@ -16,9 +17,8 @@ std::string WriteLog(int batches, std::size_t value_bytes) {
   const TempDirectory dir{MemoryDirectory()};
   rocksdb::Options options;
   options.create_if_missing = true;
-  rocksdb::DB* opened = nullptr;
-  EXPECT_TRUE(rocksdb::DB::Open(options, dir.path(), &opened).ok());
-  const std::unique_ptr<rocksdb::DB> db(opened);
+  std::unique_ptr<rocksdb::DB> db;
+  EXPECT_TRUE(rocksdb::DB::Open(options, dir.path(), DbOutPtr(&db)).ok());
   for (int i = 0; i < batches; ++i) {
     EXPECT_TRUE(
         db->Put({}, std::to_string(i), std::string(value_bytes, static_cast<char>(i))).ok());

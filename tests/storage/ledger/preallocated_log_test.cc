@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "rocksdb/db.h"
+#include "storage/files/db_out_ptr.h"
 #include "storage/ledger/log_scan.h"
 #include "tests/storage/forgetful_file_system.h"
 #include "tests/storage/temp_directory.h"
@@ -103,9 +104,8 @@ TEST_F(PreallocatedLogTest, ALogWithZerosBehindItsRecordsOpens) {
   const std::string path = dir_.Sub("db");
   ForgetfulFileSystem::Image durable;
   {
-    rocksdb::DB* opened = nullptr;
-    ASSERT_TRUE(rocksdb::DB::Open(options, path, &opened).ok());
-    const std::unique_ptr<rocksdb::DB> db(opened);
+    std::unique_ptr<rocksdb::DB> db;
+    ASSERT_TRUE(rocksdb::DB::Open(options, path, DbOutPtr(&db)).ok());
     rocksdb::WriteOptions synced;
     synced.sync = true;
     for (int i = 0; i < 300; ++i) {
@@ -119,9 +119,8 @@ TEST_F(PreallocatedLogTest, ALogWithZerosBehindItsRecordsOpens) {
     zeros += file.ends_with(".log") ? content.size() - ScanLog(content).sound : 0;
   }
   EXPECT_GT(zeros, 0U) << "the log has no zeros at its end, so nothing is tried";
-  rocksdb::DB* opened = nullptr;
-  ASSERT_TRUE(rocksdb::DB::Open(options, path, &opened).ok());
-  const std::unique_ptr<rocksdb::DB> db(opened);
+  std::unique_ptr<rocksdb::DB> db;
+  ASSERT_TRUE(rocksdb::DB::Open(options, path, DbOutPtr(&db)).ok());
   for (int i = 0; i < 300; ++i) {
     std::string value;
     ASSERT_TRUE(db->Get({}, "key" + std::to_string(i), &value).ok()) << i;

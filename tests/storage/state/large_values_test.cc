@@ -10,6 +10,7 @@
 #include "kv/range.h"
 #include "kv/state_machine.h"
 #include "rocksdb/iostats_context.h"
+#include "storage/files/db_out_ptr.h"
 #include "storage/files/files.h"
 #include "storage/state/frozen_state.h"
 #include "storage/state/separate_values.h"
@@ -74,11 +75,12 @@ class LargeValuesTest : public ::testing::Test {
   void WithDatabase(const std::function<void(rocksdb::DB*)>& use) {
     ASSERT_TRUE(state_->Flush().ok());
     state_.reset();
-    rocksdb::DB* opened = nullptr;
+    std::unique_ptr<rocksdb::DB> db;
     ASSERT_TRUE(rocksdb::DB::Open(StateOptions(nullptr, std::make_shared<BackgroundTrouble>()),
-                                  dir_.Sub("state"), &opened)
+                                  dir_.Sub("state"), DbOutPtr(&db))
                     .ok());
-    use(std::unique_ptr<rocksdb::DB>(opened).get());
+    use(db.get());
+    db.reset();
     Open();
   }
   /// Returns the keys that have a value row. Each of them, and no other key, must have a marker.

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "storage/files/db_out_ptr.h"
 #include "storage/state/state_files.h"
 #include "tests/storage/temp_directory.h"
 
@@ -11,10 +12,10 @@ namespace {
 std::unique_ptr<rocksdb::DB> OpenDatabase(const std::string& path) {
   rocksdb::Options options = StateOptions(nullptr, std::make_shared<BackgroundTrouble>());
   options.create_if_missing = true;
-  rocksdb::DB* opened = nullptr;
-  const rocksdb::Status status = rocksdb::DB::Open(options, path, &opened);
+  std::unique_ptr<rocksdb::DB> db;
+  const rocksdb::Status status = rocksdb::DB::Open(options, path, DbOutPtr(&db));
   EXPECT_TRUE(status.ok()) << status.ToString();
-  return std::unique_ptr<rocksdb::DB>(opened);
+  return db;
 }
 
 /// An overlay that puts one key and erases another one.
