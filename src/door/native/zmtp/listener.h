@@ -4,7 +4,7 @@
 // connection and for all of them together. One thread owns it; no call blocks.
 //
 // It is no ROUTER socket of libzmq, as the peer port is, because clients are not trusted as nodes are. A
-// ROUTER can't bound a message of many frames, stop reading from one connection, close one, or take
+// ROUTER can't bound a message of many frames, stop reading from one connection, or take
 // clients with and without keys at the same time.
 //
 // Connections take turns: after each message another connection with a message is served. A
