@@ -120,6 +120,16 @@ Result<std::string> WriteCredential(const std::string& cluster_file, const std::
   return status.ok() ? Result<std::string>(change.value() + " in " + file->path + ".") : status;
 }
 
+Status CheckClientTable(const std::string& table) {
+  const std::string source = "the new [[client]] table";
+  const Result<toml::table> root = ParseToml(table, source);
+  if (!root.ok()) {
+    return root.status();
+  }
+  return ReadClients(root.value(), TableReader(source, table), {}, /*has_authority=*/false)
+      .status();
+}
+
 std::string KeyFileOfNode(const Cluster& file, NodeId id) {
   return std::filesystem::path(file.path).parent_path() / "keys" /
          ("node" + std::to_string(id) + ".key");

@@ -18,6 +18,9 @@ namespace cairn::config {
                                                   const std::string& setting,
                                                   const std::string& value);
 
+/// Returns kUsage if no cluster file would accept this [[client]] table. Reads and writes no file.
+[[nodiscard]] Status CheckClientTable(const std::string& table);
+
 struct PlannedEntry {
   NodeAddress node;
   bool has_new_key = false;  ///< KeyFileOfNode was created for this entry.

@@ -177,6 +177,9 @@ class AppendPrefixes(_LimitedClient):
                               (("--role", "admin"), "may do everything"),
                               (("--prefix", "n"), "could still overwrite")):
             self.assertIn(reason, cluster.cairn(*add, *words).err)
+            printed = cluster.cairn(*(word for word in add if word != "--add"), *words)
+            self.assertEqual((printed.code, printed.text), (2, ""))
+            self.assertIn(reason, printed.err)
         self.assertEqual(cluster.cairn(*add, "--prefix", "new/tmp/").code, 0)
         other = cluster.cairn("keys", "token", "--add", "new", "--read-prefix", "new/")
         self.assertIn("has access to other keys", other.err)

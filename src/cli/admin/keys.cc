@@ -84,6 +84,13 @@ Status New(const KeyWords& words, const Streams& streams) {
     return status;
   }
   const keys::KeyFile keys = keys::NewKeyFile(words.name);
+  const std::string table = config::ClientTable(keys.name, keys.link.public_key,
+                                                words.role.empty() ? "writer" : words.role) +
+                            config::PrefixLines(words.limits);
+  // With --add, the whole cluster file is checked instead.
+  if (Status status = words.add ? Status::Ok() : config::CheckClientTable(table); !status.ok()) {
+    return status;
+  }
   const std::string path = words.file.empty() ? words.name + ".key" : words.file;
   if (Status status = keys::SaveKeyFile(path, keys); !status.ok()) {
     return status;
@@ -119,9 +126,7 @@ Status New(const KeyWords& words, const Streams& streams) {
     *streams.err
         << "Put this table into the cluster file of every node, and run `cairn keys reload`:\n";
   }
-  *streams.out << config::ClientTable(keys.name, keys.link.public_key,
-                                      words.role.empty() ? "writer" : words.role)
-               << config::PrefixLines(words.limits);
+  *streams.out << table;
   return Status::Ok();
 }
 
@@ -188,8 +193,9 @@ void AddKeys(CLI::App* app, GlobalOptions* global, int* exit_code, Streams strea
     return one;
   };
   add("init", "Give keys to the nodes of a cluster file, and to one client", Init)
-      ->add_option("--config", words->config,
-                   "the cluster file (default: $CAIRN_CONFIG, else the one that other verbs find)")
+      ->add_option(
+          "--config", words->config,
+          "the cluster file (default: $CAIRN_CONFIG, else the one that other commands use)")
       ->type_name("FILE");
   CLI::App* make =
       add("new", "Create the key of another client, and print its [[client]] table", New);
@@ -217,7 +223,7 @@ void AddKeys(CLI::App* app, GlobalOptions* global, int* exit_code, Streams strea
   add_entry_options(token, owner)->needs(owner);
   AddPrefixOptions(token, &words->limits, owner);
   AddCertificates(verb, exit_code, streams);
-  add("show", "Print the public half of a key file", Show)
+  add("show", "Print the public keys of a key file", Show)
       ->add_option("FILE", words->file, "the key file")
       ->required();
   AddVerb(verb, std::make_shared<Context>(Context{global, exit_code, streams}), "reload",
