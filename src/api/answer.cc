@@ -28,8 +28,8 @@ std::string DescribeOutcome(Code code) {
       return "the cluster no longer remembers this client's session: the request may or may not "
              "have been applied; read the key to see";
     case Code::kFull:
-      return "the cluster has no room for this client's session: its table of sessions and open "
-             "requests is full, and all were active within the last " +
+      return "the cluster has no capacity for this client's session: its table of sessions and "
+             "open requests is full, and all were active within the last " +
              std::to_string(kSessionRest / kSecond) +
              " seconds; one client's key may have half of the sessions; try again later, with "
              "fewer clients or with fewer open requests";

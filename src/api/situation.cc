@@ -64,7 +64,7 @@ std::string DescribeReplaced(const Situation& situation) {
 std::string DescribeMajorityForgot(const Situation& situation) {
   const bool one = situation.forgetful.size() == 1;
   return "no majority that knows the chain: " + Names(situation.forgetful) +
-         (one ? " has lost what it knew" : " have lost what they knew") + " and can't vote; " +
+         (one ? " has lost its data" : " have lost their data") + " and can't vote; " +
          std::to_string(situation.connected - situation.forgetful.size()) + " of " +
          std::to_string(situation.nodes) + " remain and " +
          std::to_string(QuorumOf(situation.nodes)) +
@@ -80,15 +80,15 @@ std::string Describe(const FullDisks& full) {
                       (one ? " is full" : " are full");
   switch (full.effect) {
     case FullDisks::Effect::kNoWrites:
-      return words + ": writes are refused until there is room again";
+      return words + ": writes are refused until space is freed";
     case FullDisks::Effect::kReadsOnly:
-      return words + ": reads continue, writes are refused until there is room again";
+      return words + ": reads continue, writes are refused until space is freed";
     case FullDisks::Effect::kStuck:
       break;
   }
   return words +
          " and can't take the blocks that were in flight when the leader changed: reads and writes "
-         "are refused until there is room again; `cairn get --stale` reads what a node has";
+         "are refused until space is freed; `cairn get --stale` reads what a node has";
 }
 
 std::string Describe(const Situation& situation) {
@@ -97,10 +97,10 @@ std::string Describe(const Situation& situation) {
   const std::string other = "node " + std::to_string(situation.other);
   switch (situation.kind) {
     case Kind::kTooOld:
-      return "the program of " + node + " is too old: the cluster was upgraded to version " +
-             std::to_string(situation.needed) + ", and it runs versions up to " +
+      return "the release of " + node + " is too old: the cluster was upgraded to version " +
+             std::to_string(situation.needed) + ", and it supports versions up to " +
              std::to_string(situation.speaks) +
-             ". It accepts no more blocks, and its data is intact. Start it with a newer program";
+             ". It accepts no more blocks, and its data is intact. Start it with a newer release";
     case Kind::kRemoved:
       return DescribeRemoved(situation);
     case Kind::kJoining:

@@ -14,6 +14,7 @@
 #include "common/check.h"
 #include "common/coding.h"
 #include "common/signers.h"
+#include "text/plural.h"
 
 namespace cairn::chain {
 namespace {
@@ -346,7 +347,7 @@ Result<Proof> Refresh(const Archive& archive, Proof proof, const std::string& he
 Result<Proof> BeginReceipt(const Block& block, std::uint32_t index, bool shown) {
   if (index >= block.requests.size()) {
     return Status::Usage("the block at slot " + std::to_string(block.slot()) + " has " +
-                         std::to_string(block.requests.size()) + " requests, counted from 0");
+                         text::Plural(block.requests.size(), "request") + ", counted from 0");
   }
   Proof proof;
   proof.header = HeaderOf(block);

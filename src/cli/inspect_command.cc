@@ -12,6 +12,7 @@
 #include "offline/inspect.h"
 #include "offline/new_cluster_words.h"
 #include "render/render.h"
+#include "text/plural.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -60,10 +61,10 @@ std::string NextStartLine(const offline::DiskSummary& disk, const replica::Ledge
   const Slot saved = disk.applied.value_or(0);
   const Slot replayed = head.decided - std::max(saved, disk.base);
   std::string text = fmt::format(
-      "{}: the next start {}replays {} block{}",
+      "{}: the next start {}replays {}",
       saved == 0 ? "state/ has no saved state" : fmt::format("state/ ends at slot {}", saved),
       saved < disk.base ? fmt::format("loads the checkpoint of slot {}, then ", disk.base) : "",
-      text::CountText(replayed), replayed == 1 ? "" : "s");
+      text::Plural(replayed, "block"));
   if (head.tip > head.decided) {
     text +=
         head.tip == head.decided + 1

@@ -168,7 +168,7 @@ std::string WrongValue(const CLI::App& app, const Place& place, const std::strin
 /// "KEY and VALUE are missing"; empty if nothing is.
 std::string MissingWords(const Place& place) {
   if (place.verb->needs_verb) {
-    return "a verb is missing" +
+    return "a command is missing" +
            (place.verb->Path().empty() ? "" : ": " + text::JoinWords(VerbNames(*place.verb), "or"));
   }
   std::vector<std::string> missing;
@@ -265,9 +265,9 @@ std::string HelpCommand(const VerbDoc& verb) {
 
 std::string NoSuchVerb(const VerbDoc& parent, const std::string& word) {
   const std::string meant = VerbMeant(parent, word);
-  return "there is no verb " + text::Quote(word) + "; " +
+  return "there is no command " + text::Quote(word) + "; " +
          (meant.empty() ? "" : "did you mean " + meant + "? ") + HelpCommand(parent) +
-         " lists the verbs";
+         " lists the commands";
 }
 
 int SayParseError(const CLI::App& app, const CLI::ParseError& error,
@@ -298,7 +298,7 @@ int SayParseError(const CLI::App& app, const CLI::ParseError& error,
   const int code = refuse(*place.verb, ExplainParseError(app, place, error));
   if (!json) {
     *streams.err << UsageText(*place.verb) << HelpCommand(*place.verb)
-                 << (place.verb->needs_verb ? " lists the verbs.\n"
+                 << (place.verb->needs_verb ? " lists the commands.\n"
                                             : " shows the options and examples.\n");
   }
   return code;

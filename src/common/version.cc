@@ -75,7 +75,7 @@ ClusterVersion VersionNeeded(const Block& block) {
 
 Status NeedsVersion(std::string_view what, ClusterVersion version) {
   return Status::Usage(std::string(what) + " needs cluster version " + std::to_string(version) +
-                       ". Run a program that speaks it on every node, then: cairn upgrade");
+                       ". Run a release that supports it on every node, then: cairn upgrade");
 }
 
 }  // namespace cairn

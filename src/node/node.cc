@@ -342,8 +342,8 @@ Result<std::string> Node::ChangeLink(bool cut, NodeId a, NodeId b) {
     return link + " is cut, in both directions";
   }
   peers_->FixLink(peer);
-  spdlog::warn("{} is mended", link);
-  return link + " is mended";
+  spdlog::warn("{} is restored", link);
+  return link + " is restored";
 }
 
 Status Node::FailProcess() {
@@ -391,7 +391,7 @@ std::string Node::Reconnect(const std::vector<NodeId>& leave_out) {
   if (!cut.empty()) {
     done += "; the " + std::string(cut.size() == 1 ? "link to " : "links to ") +
             text::NodesText(cut) + (cut.size() == 1 ? " stays" : " stay") +
-            " cut until fixLink mends " + (cut.size() == 1 ? "it" : "them");
+            " cut until fixLink restores " + (cut.size() == 1 ? "it" : "them");
   }
   spdlog::info(done);
   return done;

@@ -13,6 +13,7 @@
 #include "node/connections.h"
 #include "node/peer_plan.h"
 #include "system/clock.h"
+#include "text/plural.h"
 #include "text/text.h"
 
 namespace cairn::node {
@@ -269,11 +270,8 @@ Result<std::string> Settings::TakeFile(const config::Cluster& cluster) {
   if (!cluster.has_keys()) {
     return "reloaded " + cluster.path + ", which has no keys or clients" + more;
   }
-  const auto count = [](std::size_t number, const char* noun) {
-    return std::to_string(number) + noun + (number == 1 ? "" : "s");
-  };
-  return "reloaded " + count(cluster_.nodes.size(), " node key") + " and " +
-         count(cluster_.clients.size(), " client") + " from " + cluster_.path +
+  return "reloaded " + text::Plural(cluster_.nodes.size(), "node key") + " and " +
+         text::Plural(cluster_.clients.size(), "client") + " from " + cluster_.path +
          (cluster_.plain_links ? "; clients without a key still have full access (plain_links)"
                                : "") +
          more;

@@ -77,16 +77,13 @@ std::string ConsequencesText(const NewCluster& made) {
         "again, because the new revisions come from it. If it is right, no action is needed.\n";
   }
   text += fmt::format(
-      "The new directories have cluster version {3}, so all nodes need this program or a newer "
-      "one.\n"
+      "The new directories have cluster version {3}, and need this release or a newer one.\n"
       "They refuse every node that runs on an older directory.\n"
       "\n"
       "What clients must know:\n"
-      "- Writes after slot {0} (revision {1}) are lost. Leases restart with their full time.\n"
+      "- Writes after slot {0} (revision {1}) are lost. Leases restart with their full TTL.\n"
       "- Revisions continue from {2}, {4}. A read or a watch\n"
-      "  at a lost revision gets `compacted`, and its client must read the keys again.\n"
-      "- Restart programs that use the client library of release 0.2: a write that they\n"
-      "  have queued for a lost node could be applied twice.\n",
+      "  at a lost revision gets `compacted`, and its client must read the keys again.\n",
       tip, made.revision, made.new_revision, made.version,
       made.new_revision < chain::kEarliestClock ? "which must be above all lost ones"
                                                 : "so none is issued twice");
@@ -94,16 +91,18 @@ std::string ConsequencesText(const NewCluster& made) {
     return text;
   }
   text += fmt::format(
-      "- The cluster key stays, and receipts up to slot {} hold. The nodes sign with new keys, so\n"
-      "  anyone who verifies a new receipt, head or backup must add:\n\n ",
+      "- The cluster key stays, and receipts up to slot {} remain valid. The nodes sign with new "
+      "keys,\n"
+      "  so anyone who verifies a new receipt, head or backup must add:\n\n ",
       tip);
   for (const auto& recovery : made.recoveries) {
     text += " --accept-recovery " + chain::FormatRecovery(recovery);
   }
   return text +
-         "\n\n  `cairn head` with that option remembers it for its user, and keeps a remembered "
-         "head\n  of the lost history as evidence.\n"
-         "- Backups from cron fail until you add that to `cairn backup` and `cairn backup "
+         "\n\n"
+         "  Run `cairn head` once with that option to save it for the current user. A saved head\n"
+         "  of the lost history is kept as evidence.\n"
+         "- Backups from cron fail until you add the option to `cairn backup` and `cairn backup "
          "verify`.\n"
          "  Begin a new series, too: make the next backup without --after.\n";
 }

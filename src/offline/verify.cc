@@ -21,6 +21,7 @@
 #include "storage/state/placed_values.h"
 #include "storage/state/state.h"
 #include "text/json.h"
+#include "text/plural.h"
 
 namespace cairn::offline {
 namespace {
@@ -230,7 +231,7 @@ StateInDoubt OpenState(const storage::DataDirectory& directory, const storage::L
   auto state = OpenDerived(directory, "state");
   if (state.ok() && IsOfOlderFormat(*state.value())) {
     doubt.notes.push_back(directory.Sub("state") +
-                          " has the format of an older program, and is not compared; the next "
+                          " has the format of an older release, and is not compared; the next "
                           "start rebuilds it from the chain");
     return doubt;
   }
@@ -304,6 +305,22 @@ VerifyReport JudgeRest(VerifyReport report, const storage::DataDirectory& direct
     }
   }
   return report;
+}
+
+/// Describes state/ of a directory that passed. After a crash, state/ is usually behind the chain.
+std::string StateVerdict(const VerifyReport& report) {
+  if (!report.state) {
+    return "there is no state/ to compare";
+  }
+  if (*report.state >= report.tip) {
+    return "state/ matches the chain";
+  }
+  if (*report.state == 0) {
+    return "state/ is not saved yet, so the next start replays the chain";
+  }
+  return fmt::format(
+      "state/ matches the chain up to slot {}, and the next start continues from there",
+      *report.state);
 }
 
 nlohmann::ordered_json ReportJson(const VerifyReport& report) {
@@ -392,14 +409,10 @@ int RunVerify(const VerifyCommand& command) {
     }
   } else if (!command.json) {
     std::cout << fmt::format(
-        "{}: {} blocks and {} requests verify: hashes, links, nonces, request roots, and {}; tip "
-        "{} {}\n",
-        command.directory, report.blocks, report.requests,
-        !report.state ? "there is no state/ to compare"
-        : *report.state < report.tip
-            ? fmt::format("state/ is their replay up to slot {}", *report.state)
-            : "state/ is their replay",
-        report.tip, report.tip_hash.Hex());
+        "{}: {} and {} verified: hashes, links, nonces and request roots; {}; tip {} {}\n",
+        command.directory, text::Plural(report.blocks, "block"),
+        text::Plural(report.requests, "request"), StateVerdict(report), report.tip,
+        report.tip_hash.Hex());
     if (report.base > 0) {
       std::cout << fmt::format(
           "this proves the chain from slot {0} on; the blocks before are pruned, and "

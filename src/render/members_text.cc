@@ -51,13 +51,14 @@ std::string BearsText(const client::Roll& roll) {
   }
   const std::string all = std::to_string(voters) + (voters == 1 ? " voter" : " voters");
   if (absent.empty()) {
-    return all + (voters == 1 ? " bears " : " bear ") + FailuresText(roll.CountSpare(), " failure");
+    return all + (voters == 1 ? " tolerates " : " tolerate ") +
+           FailuresText(roll.CountSpare(), " failure");
   }
   const std::size_t serving = roll.CountServing();
   return "without " + text::NodesText(absent) + ", " + std::to_string(serving) + " of " + all +
          (serving < QuorumOf(voters)
               ? (serving == 1 ? " is not a majority" : " are not a majority")
-              : " bear " + FailuresText(roll.CountSpare(), " further failure"));
+              : " tolerate " + FailuresText(roll.CountSpare(), " further failure"));
 }
 
 std::string ChangeLine(const client::Roll& roll) {
@@ -82,7 +83,7 @@ std::string RollText(const client::Roll& roll) {
   }
   return TableText(rows) + ChangeLine(roll) +
          (roll.table.changed == 0
-              ? "the chain has no table yet, so the members are fixed: `cairn upgrade` records it\n"
+              ? "the members can't change until `cairn upgrade` records them in the chain\n"
               : "") +
          (roll.leader == 0 && roll.CountServing() >= QuorumOf(roll.table.CountVoters())
               ? "no node leads, so the state of the links is not known"

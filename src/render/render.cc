@@ -245,7 +245,7 @@ std::vector<std::string> NotesOf(const api::StatusReport& report) {
                     text::CountText(report.differed) + ", and is in quarantine/");
   }
   if (status.full) {
-    notes.emplace_back("its disk is full: it takes no new blocks until there is room again");
+    notes.emplace_back("its disk is full: it takes no new blocks until space is freed");
   }
   notes.insert(notes.end(), report.notes.begin(), report.notes.end());
   return notes;

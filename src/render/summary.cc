@@ -97,8 +97,7 @@ std::string TooManyForgot(const Attendance& there) {
   const std::size_t quorum = QuorumOf(there.total);
   const bool one = there.learners.size() == 1;
   std::string words = "no majority that knows the chain: " + text::NodesText(there.learners) +
-                      (one ? " has lost what it knew" : " have lost what they knew") +
-                      " and can't vote";
+                      (one ? " has lost its data" : " have lost their data") + " and can't vote";
   words += "; " + std::to_string(there.voters.size()) +
            (there.voters.size() == 1 ? " other answers, " : " others answer, ") +
            std::to_string(quorum) + (quorum == 1 ? " is needed" : " are needed");
@@ -318,10 +317,10 @@ void CompareVersions(const std::vector<client::NodeReport>& reports, Summary* su
              can_run + ": cairn upgrade";
   }
   for (const NodeId node : outdated) {
-    summary->warnings.push_back("TOO OLD: the program of node " + std::to_string(node) +
-                                " does not run cluster version " +
+    summary->warnings.push_back("TOO OLD: the release of node " + std::to_string(node) +
+                                " does not support cluster version " +
                                 std::to_string(summary->version) +
-                                ", so that node takes no block: start it with the new program.");
+                                ", so that node takes no block: start it with the new release.");
   }
 }
 

@@ -130,7 +130,7 @@ void ClientRequests::Forward(Token token) {
 api::Answer ClientRequests::LeaderTooOld() const {
   return AnswerOf(Status::Usage(
       "the leader, node " + std::to_string(known_leader_) +
-      ", runs a program that is too old for this command: restart it with the new program first"));
+      ", runs a release that is too old for this command: restart it with the new release first"));
 }
 
 void ClientRequests::Requeue(const Origin& origin) {

@@ -43,7 +43,7 @@ std::optional<api::Answer> Handover::Pursue(NodeId node, Micros since) {
     return refuse(fit);
   }
   if (!KnowsTakeOver(node)) {
-    return refuse(Status::Usage(name + " runs a program that is too old to take over; upgrade it, "
+    return refuse(Status::Usage(name + " runs a release that is too old to take over; upgrade it, "
                                        "or name another node"));
   }
   if (Reached(node) + core_.options.recent_blocks < core_.log().decided()) {

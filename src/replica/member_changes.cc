@@ -346,7 +346,7 @@ std::string MemberChanges::Waits() const {
   }
   const paxos::Heartbeat* const last = core_.election.Last(joining.id);  // null: it is this node
   if (last != nullptr && last->full) {
-    return "room on the disk of " + name;
+    return "free space on the disk of " + name;
   }
   const Slot reached = last != nullptr ? last->decided : core_.log().decided();
   if (reached + core_.options.recent_blocks < std::max(core_.log().decided(), core_.GoalSlot())) {

@@ -124,14 +124,13 @@ Status CheckUpgrade(const Core& core, const api::ManageCall& call) {
                            ": add it there and run `cairn keys reload`; nothing was changed");
     }
     if (speaks != 0 && speaks < call.version) {
-      return Status::Usage("node " + id + " runs a program that is too old for cluster version " +
+      return Status::Usage("node " + id + " runs a release that is too old for cluster version " +
                            std::to_string(call.version) +
-                           ": restart it with the new program first; nothing was changed");
+                           ": restart it with the new release first; nothing was changed");
     }
     if (speaks == 0 && (call.without >> node & 1U) == 0) {
       absent = Status::Unavailable(
-          "node " + id +
-          " is not connected to the leader, so the version of its program is unknown: " +
+          "node " + id + " is not connected to the leader, so its release is unknown: " +
           "start it, or leave it out with --without " + id + "; nothing was changed");
     }
   }

@@ -9,7 +9,7 @@ namespace cairn::cli {
 
 /// Returns the escape sequence for a log message of level info, or nothing for an ordinary message.
 [[nodiscard]] inline std::string_view EmphasisOf(std::string_view message) {
-  constexpr std::array<std::string_view, 6> kDetails = {"(genesis ",        " blocks verified, ",
+  constexpr std::array<std::string_view, 6> kDetails = {"(genesis ",        " replayed in ",
                                                         "listens on ",      "holds up to ",
                                                         "whose block 1 is", "cluster key"};
   const auto appears = [message](std::string_view part) {

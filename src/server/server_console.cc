@@ -12,6 +12,7 @@
 #include "render/render.h"
 #include "text/mistake.h"
 #include "text/nearest.h"
+#include "text/plural.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -209,13 +210,12 @@ Page Console::BlocksEnd() const {
   const Slot decided = node_->Report().replica.decided;
   const Slot tip = node_->ledger().head().tip;
   const Slot base = node_->ledger().base();
-  const std::string blocks =
-      base == 0 ? fmt::format("{} blocks", tip + 1)
-                : fmt::format("{} blocks from the base at slot {} on", tip + 1 - base, base);
-  return Sentence(decided < tip
-                      ? fmt::format("{}, of which the last {} are not yet known as decided", blocks,
-                                    tip - decided)
-                      : blocks + ", all decided");
+  const std::string blocks = text::Plural(tip + 1 - base, "block") +
+                             (base == 0 ? "" : fmt::format(" from the base at slot {} on", base));
+  return Sentence(
+      decided < tip ? fmt::format("{}, of which the last {} not yet known as decided", blocks,
+                                  tip - decided == 1 ? "is" : fmt::format("{} are", tip - decided))
+                    : blocks + ", all decided");
 }
 
 Page Console::PrintKvStore(const Arguments& /*arguments*/) {

@@ -315,8 +315,9 @@ class Start {
     CAIRN_RETURN_IF_ERROR(OpenHistory());
     const replica::LedgerHead& head = durable_.recovered.head;
     talk_.inform(
-        fmt::format("{} blocks verified, {} replayed in {:.2f} s; tip {} ({:.12}), decided {}",
-                    head.tip - applied, durable_.machine->applied() - applied,
+        fmt::format("{} block{} verified, {} replayed in {:.2f} s; tip {} ({:.12}), decided {}",
+                    head.tip - applied, head.tip - applied == 1 ? "" : "s",
+                    durable_.machine->applied() - applied,
                     static_cast<double>(system::MonotonicNow() - began) / kSecond, head.tip,
                     durable_.recovered.blocks.back()->hash.Hex(), head.decided));
     return Status::Ok();

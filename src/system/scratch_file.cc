@@ -65,7 +65,7 @@ Status ScratchFile::Flush() {
   }
   if (struct statvfs disk{}; ::fstatvfs(file_.get(), &disk) == 0 &&
                              disk.f_bavail * disk.f_frsize < spared_ + pending_.size()) {
-    return Status::Full(folder_ + " has no room for a temporary file of more than " +
+    return Status::Full(folder_ + " has no space for a temporary file of more than " +
                         std::to_string(written_ >> 20) + " MiB, beside " +
                         std::to_string(spared_ >> 20) + " MiB that stay free");
   }

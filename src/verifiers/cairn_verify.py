@@ -1100,7 +1100,8 @@ def _check_file(options: argparse.Namespace, proven: Proven) -> None:
     if options.author is not None:
         _applies(proven.request, "--author", "a receipt")
         _need(proven.request and proven.request.author == _author_of(options.author),
-              "the request is by another client; if that client has a key, give the key")
+              "the author does not match; for a client that has a key, pass its public key, "
+              "not its name")
 
 
 def _check_demands(options: argparse.Namespace, parts: list[Proven]) -> Proven:

@@ -813,7 +813,7 @@ async function checkFile(proven, { slot, maxAge, author, ...unknown }) {
   if (author !== undefined) {
     applies(request, 'An expected author', 'a receipt');
     const id = /^[A-Za-z0-9+/]{43}=$/.test(author) ? base64(author) : await sha(utf8(`cairn client ${author}`));
-    need(same(request.author ?? [], id.subarray(0, 16)), 'the request is by another client; if that client has a key, give the key');
+    need(same(request.author ?? [], id.subarray(0, 16)), 'the author does not match; for a client that has a key, pass its public key, not its name');
   }
 }
 

@@ -27,7 +27,7 @@ Status CheckRoomForCheckpoint(const FileDescriptor& file, const std::string& pat
       static_cast<std::uint64_t>(disk.f_bavail) * disk.f_frsize >= kFreeBesideACheckpoint) {
     return Status::Ok();
   }
-  return Status::Other("the disk has no room for " + path + ": it must keep " +
+  return Status::Other("the disk has no space for " + path + ": it must keep " +
                        std::to_string(kFreeBesideACheckpoint >> 20) +
                        " MiB free beside that file. Free space on that disk.");
 }

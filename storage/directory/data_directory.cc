@@ -19,7 +19,7 @@ namespace cairn::storage {
 namespace {
 
 constexpr std::size_t kMaxTextBytes = std::size_t{64} * 1024;
-constexpr std::string_view kElsewhere = "Check the disk, or name another directory with --data.";
+constexpr std::string_view kElsewhere = "Check the disk, or name another data directory.";
 
 Status Locked(const std::string& path, const std::string& lock) {
   Result<std::string> pid = ReadSmallFile(lock, kMaxTextBytes);
@@ -29,7 +29,7 @@ Status Locked(const std::string& path, const std::string& lock) {
   }
   return Status::Other("the data directory " + path + " is in use by process " +
                        (holder.empty() ? "(unknown)" : holder) +
-                       ". Stop that process first, or name another directory with --data.");
+                       ". Stop that process first, or name another data directory.");
 }
 
 /// The kernel holds the lock, which ends with the process, however it ends. The file's content is

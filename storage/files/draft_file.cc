@@ -57,11 +57,11 @@ bool LockDraft(const FileDescriptor& file, const std::string& path) {
 }
 
 Status DraftFailure(std::string_view what, const std::string& path, int error = errno) {
-  return Status::Other("could not " + std::string(what) + " " + path + ": " + ErrnoText(error) +
-                       ". " +
-                       (error == ENOSPC || error == EDQUOT ? "Make room, or name another place."
-                        : error == ENOENT                  ? "Make its directory first."
-                                                           : std::string(kOtherPlace)));
+  return Status::Other(
+      "could not " + std::string(what) + " " + path + ": " + ErrnoText(error) + ". " +
+      (error == ENOSPC || error == EDQUOT ? "Free some space, or name another path."
+       : error == ENOENT                  ? "Make its directory first."
+                                          : std::string(kOtherPlace)));
 }
 
 }  // namespace

@@ -180,7 +180,7 @@ class Links(AtThePage):
         self.says("busy", f"the link {a}–{b} is cut", "Writes go on")
         self.happened(f"The link {a}–{b} is cut")
         self.browser.click(link)
-        self.happened(f"The link {a}–{b} is mended")
+        self.happened(f"The link {a}–{b} is restored")
 
         leader, (a, b, c, d) = self.is_well()
         self.links("failLink", [a], [leader])
@@ -341,7 +341,7 @@ class Disks(AtThePage):
         self.reads("#written .bad", "full")
         self.picture("full-disks")
         self.press("Free its disk")
-        self.happened(f"Node {b} has room on its disk again.\\sWrites go on")
+        self.happened(f"Node {b} has free space on its disk again.\\sWrites go on")
 
     def test_damaged_and_wiped_disks(self):
         _, (a, b) = self.is_well()
@@ -543,7 +543,8 @@ class Upkeep(AtThePage):
         self.happened("Node 3 is removed, and may be switched off")
         self.browser.wait(
             "the page says what the cluster bears",
-            "return /4 voters bear 1 failure/.test(document.querySelector('#members').innerText)",
+            "return /4 voters tolerate 1 failure/"
+            ".test(document.querySelector('#members').innerText)",
         )
         self.browser.wait("it has left the ring", "return !document.querySelector(arguments[0])",
                           "#stage .node[aria-label^='Node 3:']")

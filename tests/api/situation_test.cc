@@ -25,7 +25,7 @@ TEST(SituationTest, WithoutAMajorityThePersonLearnsHowManyNodesAreNeeded) {
   EXPECT_EQ(
       Describe(Of(Kind::kNoMajority)),
       "no majority: node 1 is connected with 2 of 5 nodes (itself included) and 3 are needed");
-  EXPECT_TRUE(Contains(Describe(Of(Kind::kMajorityForgot)), "node 2 has lost what it knew"));
+  EXPECT_TRUE(Contains(Describe(Of(Kind::kMajorityForgot)), "node 2 has lost its data"));
   EXPECT_TRUE(Contains(Describe(Of(Kind::kForming)), "it waits for nodes 4 and 5"));
 }
 
@@ -35,7 +35,7 @@ TEST(SituationTest, FullDisksAreNamedWithWhatTheyMean) {
   EXPECT_EQ(
       Describe(led),
       "node 3 leads; the disks of nodes 1, 2 and 4 are full: reads continue, writes are refused "
-      "until there is room again");
+      "until space is freed");
   EXPECT_TRUE(Contains(Describe(FullDisks{{2}, FullDisks::Effect::kStuck}),
                        "reads and writes are refused"));
 }

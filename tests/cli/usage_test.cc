@@ -13,14 +13,15 @@ using UsageTest = CommandFixture;
 TEST_F(UsageTest, AMistypedVerbIsNamedWithTheNearestOne) {
   EXPECT_EQ(Run({"stauts"}), 2);
   EXPECT_EQ(err_,
-            "cairn: there is no verb \"stauts\"; did you mean status? `cairn help` lists the "
-            "verbs\n");
+            "cairn: there is no command \"stauts\"; did you mean status? `cairn help` lists the "
+            "commands\n");
   EXPECT_EQ(Run({"fault", "failLnk", "1", "2"}), 2);
-  EXPECT_EQ(err_,
-            "cairn fault: there is no verb \"failLnk\"; did you mean failLink? `cairn help fault` "
-            "lists the verbs\n");
+  EXPECT_EQ(
+      err_,
+      "cairn fault: there is no command \"failLnk\"; did you mean failLink? `cairn help fault` "
+      "lists the commands\n");
   EXPECT_EQ(Run({"xyzzyx-9", "k", "v"}), 2);
-  EXPECT_EQ(err_, "cairn: there is no verb \"xyzzyx-9\"; `cairn help` lists the verbs\n");
+  EXPECT_EQ(err_, "cairn: there is no command \"xyzzyx-9\"; `cairn help` lists the commands\n");
 }
 
 TEST_F(UsageTest, WithJsonWrongWordsAreAnsweredWithOneJsonObject) {
@@ -82,8 +83,8 @@ TEST_F(UsageTest, EachKindOfMistakeHasItsSentence) {
   const std::vector<std::pair<std::string, std::string>> cases = {
       {"put", "cairn put: KEY and VALUE are missing"},
       {"compact", "cairn compact: REVISION is missing"},
-      {"lease", "cairn lease: a verb is missing: grant, keep-alive, ttl, revoke or list"},
-      {"--timeout 5", "cairn: a verb is missing"},
+      {"lease", "cairn lease: a command is missing: grant, keep-alive, ttl, revoke or list"},
+      {"--timeout 5", "cairn: a command is missing"},
       {"put k v w", R"(cairn put: unexpected argument "w")"},
       {"get k --prefx", R"(cairn get: unknown option "--prefx"; did you mean --prefix?)"},
       {"put k -x",

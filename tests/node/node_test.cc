@@ -190,7 +190,7 @@ TEST(NodeTest, ALinkIsCutAndMendedAtBothEnds) {
 
   const auto mended =
       std::get<api::FaultDone>(nodes.Call(2, api::FaultCall{Kind::kFixLink, 2, 1, 0}));
-  EXPECT_EQ(mended.words, "the link between node 2 and node 1 is mended");
+  EXPECT_EQ(mended.words, "the link between node 2 and node 1 is restored");
   EXPECT_TRUE(states("up"));
   EXPECT_NE(nodes.AwaitLeader(), 0U);
 }

@@ -352,7 +352,7 @@ TEST_F(VerifyTest, ASoundDirectoryIsToldInASentence) {
   ::testing::internal::CaptureStdout();
   EXPECT_EQ(RunVerify({node_, false}), 0);
   const std::string text = ::testing::internal::GetCapturedStdout();
-  EXPECT_NE(text.find("7 blocks and 7 requests verify"), std::string::npos) << text;
+  EXPECT_NE(text.find("7 blocks and 7 requests verified"), std::string::npos) << text;
 }
 
 TEST_F(VerifyTest, ADirectoryWithBlockFilesAndPlacedValuesIsComparedAsItIs) {

@@ -129,7 +129,7 @@ class ServicesAtABase(SharedClusterTest):
         self.assertEqual(self.ask("chain", "--from", "1", "--to", "1", "--json").json["slot"], 1)
         verdict = self.ask("verify", "--cluster", "--full", "--json").json
         self.assertEqual({node["base"] for node in verdict["nodes"] if node["reachable"]}, {base})
-        self.cluster[2].answers("printBlockchain", f"blocks from the base at slot {base} on")
+        self.cluster[2].answers("printBlockchain", f"from the base at slot {base} on")
         status, page = fetch_json(self.cluster.http_port(3), "/chain?summary")
         self.assertEqual((status, page["base"], page["blocks"][0]["slot"]), (200, base, base))
         self.assertEqual(fetch_json(self.cluster.http_port(3), "/chain?from=4")[0], 410)

@@ -159,7 +159,9 @@ class Certificates(ProcessTest):
         key = self.must("key").text.strip()
         verify = ("prove", "verify", receipt, "--cluster-key", key, "--author")
         self.assertIn("by kube,", self.must(*verify, "kube").text)
-        self.assertEqual(self.cluster.cairn(*verify, "billing").code, 6)
+        other = self.cluster.cairn(*verify, "billing")
+        self.assertEqual(other.code, 6)
+        self.assertIn("a name matches only a client without a key", other.err)
 
     def test_a_page_of_another_origin_can_not_use_a_browsers_certificate(self):
         own = {"Origin": f"https://127.0.0.1:{self.http}", "Sec-Fetch-Site": "same-origin"}

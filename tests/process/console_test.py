@@ -68,7 +68,7 @@ class Console(SharedClusterTest):
         )
         for node_id in (1, 3):
             self.cluster.put("during", str(node_id), "--node", str(node_id))
-        self.cluster[3].answers("fixLink(1,3)", r"between node 3 and node 1 is mended")
+        self.cluster[3].answers("fixLink(1,3)", r"between node 3 and node 1 is restored")
         wait_until("both ends see it mended", lambda: self.link(1, 3) == {"up"})
 
     def test_reconnect_leaves_out_the_named_until_the_next_one(self):
@@ -98,7 +98,7 @@ class Console(SharedClusterTest):
             ),
         )
         for other in others:
-            node.answers(f"fixLink({node.id},{other})", "is mended")
+            node.answers(f"fixLink({node.id},{other})", "is restored")
         self.assertTrue(shell.hear()["ok"])
         shell.close()
 

@@ -182,7 +182,7 @@ def replay(scene):
     times, within = [], 0
     for _ in range(2):
         times.append(str(scene.kill_again(ids, 0.01, 0.25)))
-        within += "blocks verified" not in node.log()
+        within += " replayed in " not in node.log()
         scene.start(*ids)
     return f"{name(ids)}, no state/, at {', '.join(times)} ms ({within} in replay)"
 
@@ -243,7 +243,7 @@ def rot(scene):
     ids = scene.pick(1)
     node = scene.cluster[ids[0]]
     scene.down(ids, 0.1, 0.4)  # a start moves what is in the log into a table
-    node.says("blocks verified")
+    node.says(" replayed in ")
     scene.kill(*ids)
     table = scene.random.choice(sorted(_tables(node.data) | _base_of(node)))
     scene.rotten += ids

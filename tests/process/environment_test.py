@@ -117,7 +117,7 @@ class Environment(ProcessTest):
             commands.append(re.search(r"`(mv -T [^`]*)`", node.log())[1])
         status = cluster.cairn("status")
         self.assertEqual(status.code, 4, status)
-        self.assertIn("nodes 1, 2 and 3 have lost what they knew", status.text)
+        self.assertIn("nodes 1, 2 and 3 have lost their data", status.text)
         refused = cluster.cairn("put", "--timeout", "2", "k", "v")
         self.assertEqual(refused.code, 4, refused)
         self.assertNotEqual(cluster.cairn("get", "k1", "--timeout", "2").code, 3)

@@ -66,7 +66,7 @@ class Health(ProcessTest):
     def test_damage_is_a_warning_and_an_ordinary_start_is_none(self):
         cluster = self.make_cluster(1).form()
         node = cluster[1]
-        self.assertRegex(node.log(), r" info \d+ blocks verified")
+        self.assertRegex(node.log(), r" info \d+ blocks? verified")
         self.assertRegex(node.log(), r" info node 1 of cluster")
         cluster.stop()
         for file in ("state/CURRENT", "identity"):

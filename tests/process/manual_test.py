@@ -76,7 +76,7 @@ class Manual(ProcessTest):
         self.assertEqual(missing, [])
 
         without_json = [name for name, text in helps.items()
-                        if "--json" not in text and "\nVerbs:\n" not in text]
+                        if "--json" not in text and "\nCommands:\n" not in text]
         exceptions = re.search(r"`--json` \| every command except (.*)", text)[1]
         self.assertCountEqual(without_json, re.findall(r"`(\w+)`", exceptions))
 

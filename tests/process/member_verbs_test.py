@@ -66,7 +66,7 @@ class MemberProcedures(ProcessTest):
         cluster.enlist(2)
         self.assertIn("is not allowed", refusal(cluster, 7, "add", 2, "--key", app))
         done = cairn(cluster, "member", "add", 2, "--no-wait")
-        self.assertEqual(done.text, "node 2 is joining; 1 voter bears no failure\n")
+        self.assertEqual(done.text, "node 2 is joining; 1 voter tolerates no failure\n")
         self.assertIn("start node 2 with this file", done.err)
         writer.wait_for(3)  # A node that does not come costs no quorum.
         cluster.start(2)
@@ -262,4 +262,4 @@ class MemberRefusalsWithOneLeader(ProcessTest):
         self.assertEqual(remove.returncode, 5)
         cairn(cluster, "fault", "release", 1)
         self.assertEqual(cluster.member("remove", 2).text,
-                         "node 2 may be switched off; 1 voter bears no failure\n")
+                         "node 2 may be switched off; 1 voter tolerates no failure\n")

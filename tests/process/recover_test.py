@@ -65,7 +65,7 @@ class Recover(ProcessTest):
         self.assertEqual(refused.code, 4, refused)
         status = cluster.cairn("status")
         self.assertEqual(status.code, 4, status)
-        self.assertIn("nodes 1, 2 and 3 have lost what they knew", status.text)
+        self.assertIn("nodes 1, 2 and 3 have lost their data", status.text)
         self.assertIn("run `cairn recover` on the directories of nodes 4 and 5", status.text)
         running = self.recover(4, 5, stdin=b"cairn-test\n")
         self.assertEqual(running.code, 1, running)

@@ -167,7 +167,7 @@ class ServerLog(ProcessTest):
             cluster.kill(restarted)
             cluster.start(restarted)
             wait_until("both ends see it again", lambda: ends() == ["cut", "cut"])
-        cluster[3].answers("fixLink(1,3)", "is mended")
+        cluster[3].answers("fixLink(1,3)", "is restored")
         wait_until("both ends see it mended", lambda: ends() == ["up", "up"])
 
 
@@ -323,7 +323,7 @@ class ServerTerminal(ProcessTest):
         for command, sentence in (
             ("reconnect", "were closed and are being opened again"),
             ("failLink(1,2)", "node 2 is cut, in both directions"),
-            ("fixLink(1,2)", "node 2 is mended"),
+            ("fixLink(1,2)", "node 2 is restored"),
         ):
             terminal.type(command + "\r")
             terminal.type("c\r")

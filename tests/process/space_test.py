@@ -305,7 +305,7 @@ class PruningOfFullDisks(Writes, ProcessTest):
         self.write(20, 1_000_000, keys=20)
         self.fill(RESERVE // 2 + 16 * MIB)
         order = self.cluster.start_client("prune", "--yes", *TIMEOUT)
-        self.cluster[1].says("could not take the checkpoint .* has no room")
+        self.cluster[1].says("could not take the checkpoint .* has no space")
         self.assertEqual(report_of(self.cluster, 1)["base"], 0)
         self.disks[0].empty()
         self.assertEqual(order.wait(PATIENCE), 0)

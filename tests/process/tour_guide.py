@@ -118,13 +118,13 @@ class Guide:
 
 
 def form(guide):
-    """Five servers start, at the left. Nobody tells them who leads.
+    """Five servers start in the panes at the left, and elect a leader.
 
-    each says at last that node {leader} leads. Block 1 names all five of them, and they decided it
-    together.
+    each log shows that node {leader} leads. Block 1 names all five nodes, and all of them accepted
+    it.
 
-    from now on three of five decide. Any three and any other three have one node in common, and that
-    one remembers."""
+    from now on, a decision needs three of the five nodes. Any two majorities share a node, so no
+    decision is forgotten."""
     for node_id in guide.cluster.nodes:
         guide.title(node_id, f"node {node_id}")
     guide.title("client", "client")
@@ -135,13 +135,13 @@ def form(guide):
 
 
 def agree(guide):
-    """A client writes green. From now on each server shows what it says about blocks, and what it
-    hears (trace on blocks).
+    """A client writes green. Each server now logs its messages about blocks (trace on blocks).
 
-    node {leader}, which leads, sent an Accept to the others. Each wrote the block to its disk, and
-    only then said Accepted. With three disks, that of the leader among them, the block was decided.
+    the leader, node {leader}, sent an Accept to the others. Each synced the block to its disk, and
+    only then replied Accepted. The block was decided when the leader and two others had accepted
+    it.
 
-    the client got its answer when three disks had the block, and not before."""
+    the client got its answer only after three disks had the block."""
     guide.client(1)
     for node_id in guide.cluster.nodes:
         guide.ask(node_id, "trace on blocks", "until trace off")
@@ -154,11 +154,11 @@ def agree(guide):
 
 
 def crash_a_follower(guide):
-    """A server that does not lead dies, as by kill -9. The client writes red.
+    """A follower crashes, as by kill -9. The client writes red.
 
-    the pane of node {victim} says that it is dead. The client did not even notice.
+    the pane of node {victim} shows that it is dead. The client did not even notice.
 
-    four are left, and three are enough."""
+    four nodes are left, and three are a majority."""
     victim = next(n for n in (5, 4) if n != guide.cluster.leader())
     guide.crash(victim)
     guide.ask("client", "put color red", "ok, decided at slot")
@@ -166,14 +166,14 @@ def crash_a_follower(guide):
 
 
 def crash_the_leader(guide):
-    """The dead one starts again: it checks its own chain, and fetches red from the others. Then the
-    leader dies, and the client writes blue.
+    """The crashed node restarts, replays its chain, and fetches red from its peers. Then the leader
+    crashes, and the client writes blue.
 
-    node {old} led and is dead. Node {new} sent a Prepare, got Promises, and leads. The client had to
-    wait for no more than a moment.
+    node {old} led and is dead. Node {new} sent a Prepare, got Promises, and now leads. The client
+    waited only briefly.
 
-    before it wrote anything, the new leader asked three nodes what is on their disks. What a client
-    was ever told is on one of them at least."""
+    the new leader first asked a majority what they had accepted. At least one of those nodes has
+    every acknowledged write."""
     guide.start(*guide.dead_ones())
     guide.cluster.settle()
     for node_id in guide.cluster.nodes:
@@ -185,12 +185,12 @@ def crash_the_leader(guide):
 
 
 def cut_a_minority(guide):
-    """The dead one starts again. Then the leader and one more are cut off from the other three. A
-    client that reaches only the two writes gold; one that reaches the three writes white.
+    """The crashed node restarts. Then the leader and one follower are cut off from the other three.
+    The client sends gold to the minority, and white to the majority.
 
-    gold was refused, with the reason. White was not: node {new} leads the three.
+    gold was refused, with the reason. White was written: node {new} leads the majority.
 
-    two of five can't know what three decide. They refuse rather than guess."""
+    a minority can't know what the majority decides, so it refuses requests."""
     guide.start(*guide.dead_ones())
     guide.cluster.settle()
     old = guide.cluster.leader()
@@ -207,14 +207,14 @@ def cut_a_minority(guide):
 
 
 def lose_a_disk(guide):
-    """The links are mended, and all five have white. Then a server loses all that it had, and starts
-    with an empty disk.
+    """The links are restored, and all five nodes have white. Then a server loses all its data, and
+    restarts with an empty disk.
 
-    it learned the chain from the others, and a block readmits it: node {victim} is somebody new. The
-    next one names the key with which it signs.
+    node {victim} fetched the chain from its peers. A readmit block restored its vote, and the next
+    block records its new signing key.
 
-    it has forgotten what it promised, so its vote could undo a decision. It has none until the
-    others decide that block."""
+    the node has forgotten its promises, so its vote could undo a decision. It can't vote until the
+    others decide the readmit block."""
     for here, there in guide.cut:
         guide.type(here, f"fixLink {there}")
     before = guide.cluster.settle()[0]["tip"]
@@ -234,9 +234,10 @@ def _readmits(cluster, after):
 def verify(guide):
     """All servers stop, and each chain is checked from its files alone.
 
-    five chains verify, from the first block to the last value, and end in the same hash.
+    all five chains verify, and end in the same hash.
 
-    nobody has to be believed: each block names the hash of the one before it."""
+    each block contains the hash of the block before it, so equal final hashes mean equal
+    histories."""
     for node_id in guide.cluster.nodes:
         guide.type(node_id, "e")
     for node_id in guide.cluster.nodes:
@@ -244,7 +245,7 @@ def verify(guide):
         # The shell stays, because tmux can lose the last words of a program that ends.
         guide.run(node_id, f"sh -c 'cairn verify node{node_id}; read key'")
     for node_id in guide.cluster.nodes:
-        guide.waits(node_id, "requests verify")
+        guide.waits(node_id, "requests verified")
 
 
 CHAPTERS = [
@@ -267,7 +268,7 @@ def main(directory):
     guide = Guide(pathlib.Path(directory))
     tty.setcbreak(sys.stdin.fileno())
     guide.title("guide", "guide")
-    guide.say("Five servers keep one list of values together, and stay right while they fail.")
+    guide.say("Five servers replicate one key-value store, and keep it correct through failures.")
     guide.say("Seven chapters. You can also click into a console and type: help lists its commands.")
     try:
         for chapter in CHAPTERS:
@@ -276,10 +277,10 @@ def main(directory):
                 return
             guide.play(chapter)
             termios.tcflush(sys.stdin.fileno(), termios.TCIFLUSH)  # pressed too early
-        guide.say("The end. Press a key, and all of it is gone.", strong=True)
+        guide.say("The end. Press a key to delete the cluster.", strong=True)
         key()
     except (AssertionError, OSError) as error:
-        guide.say(f"It did not go as it should: {error}. Press a key to end.", strong=True)
+        guide.say(f"The tour failed: {error}. Press a key to end.", strong=True)
         key()
     except KeyboardInterrupt:
         pass

@@ -96,11 +96,11 @@ class Tour(unittest.TestCase):
         terminal = self.open(100, 30)
         chapters = (
             ("form", "Block 1 names", "SAFE"),
-            ("agree", "only then said Accepted"),
+            ("agree", "only then replied Accepted"),
             ("crash a follower", "did not even notice"),
             ("crash the leader", "led and is dead"),
             ("cut a minority", "gold was refused"),
-            ("lose a disk", "readmits it: node"),
+            ("lose a disk", "restored its vote"),
             ("verify", "five chains verify", "The end"),
         )
         for number, (title, *words) in enumerate(chapters, 1):

@@ -108,7 +108,7 @@ class Tradition(_TraditionCase):
         self.cluster.kill()
         self.cluster.start()
         for node in self.cluster.nodes.values():
-            node.says(r"blocks verified, \d+ replayed")
+            node.says(r"blocks? verified, \d+ replayed")
         self.assertEqual(self.cluster.get("a"), b"kept")
 
 

@@ -23,7 +23,7 @@ class Upgrade(ProcessTest):
                     files.extractall(cluster.directory / "node1")
                 verified = cluster.cairn("verify", str(cluster.directory / "node1"))
                 self.assertEqual(verified.code, 0, verified)
-                self.assertEqual("has the format of an older program" in verified.err,
+                self.assertEqual("has the format of an older release" in verified.err,
                                  archive.name != IN_TODAYS_FORMAT, verified)
                 cluster.start()
                 cluster.leader()

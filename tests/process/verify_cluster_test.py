@@ -30,7 +30,7 @@ class VerifyCluster(ProcessTest):
         self.assertEqual(done.json["hash"], tip["tip_hash"], done)
         self.assertEqual([n["blocks"] for n in done.json["nodes"]], [tip["tip"] + 1] * 3, done)
         text = self.verify(cluster)
-        self.assertIn("the nodes that answer hold one chain", text.text)
+        self.assertIn("the nodes that answer have the same chain", text.text)
 
     def test_a_node_whose_disk_lags_behind_its_decisions_is_not_reported_as_damaged(self):
         cluster = self.make_cluster(3).form()

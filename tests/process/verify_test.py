@@ -55,7 +55,7 @@ class VerifyMemory(ProcessTest):
                 return verify.poll() is not None
 
             wait_until("verify ends", ended)
-            self.assertIn(b"state/ is their replay", verify.stdout.read())
+            self.assertIn(b"state/ matches the chain", verify.stdout.read())
         self.assertLess(max(peaks), megabytes * 1000 * 3 // 4)
         self.assertEqual(os.listdir(scratch), [])
 

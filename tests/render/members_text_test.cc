@@ -26,9 +26,9 @@ TEST(MembersTextTest, NodesThatReportNoTableAreAllVoters) {
   const client::Roll roll = client::TakeRoll(
       {Report(1, "leader", 9, 1, true), Report(2, "follower", 9, 1, true),
        Report(3, "follower", 9, 1, true), Report(4, "follower", 9, 1, true), Silent(5)});
-  EXPECT_EQ(BearsText(roll), "without node 5, 4 of 5 voters bear 1 further failure");
+  EXPECT_EQ(BearsText(roll), "without node 5, 4 of 5 voters tolerate 1 further failure");
   EXPECT_EQ(BearsText(client::TakeRoll({Report(1, "leader", 9, 1, true)})),
-            "1 voter bears no failure");
+            "1 voter tolerates no failure");
 }
 
 TEST(MembersTextTest, NodesWithTheSameDifferenceShareALine) {

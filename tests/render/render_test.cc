@@ -190,7 +190,7 @@ TEST(RenderTest, WhatANodeIsBusyWithIsInItsStatus) {
                 "cluster version 1\n"
                 "node 2: catching up: 1,200 of 52,000 blocks\n"
                 "node 2: 3 decided blocks are lost on its disk or unverified, and being repaired\n"
-                "node 2: its disk is full: it takes no new blocks until there is room again\n"
+                "node 2: its disk is full: it takes no new blocks until space is freed\n"
                 "node 2: the disk is slow\n"
                 "node 2: it rains\n"),
       std::string::npos)

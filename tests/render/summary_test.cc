@@ -34,7 +34,7 @@ TEST(SummaryTest, NamesTheClusterVersionAndTheNextStep) {
   first.version = kSecondVersion;
   second.speaks = kFirstVersion;
   EXPECT_EQ(Summarize(reports).version_words, "cluster version 2");
-  EXPECT_TRUE(Summarize(reports).warnings.at(0).starts_with("TOO OLD: the program of node 2"));
+  EXPECT_TRUE(Summarize(reports).warnings.at(0).starts_with("TOO OLD: the release of node 2"));
   first.version = kFourthVersion;
   first.speaks = second.speaks = kFifthVersion;
   EXPECT_EQ(Summarize(reports).version_words, "cluster version 4");
@@ -89,13 +89,13 @@ TEST(SummaryTest, NamesTheWayOutWhenAMajorityHasForgotten) {
       Report(3, "learner", 9, 0, false), Report(4, "follower", 9, 0, false),
       Report(5, "candidate", 9, 0, false)};
   EXPECT_EQ(Summarize(reports).words,
-            "no majority that knows the chain: nodes 1, 2 and 3 have lost what they knew and can't "
+            "no majority that knows the chain: nodes 1, 2 and 3 have lost their data and can't "
             "vote; 2 others answer, 3 are needed. If none of their older directories can be found, "
             "an operator must step in: stop all nodes and run `cairn recover` on the "
             "directories of nodes 4 and 5");
   reports = {Report(1, "learner", 9, 0, false), Report(2, "follower", 9, 0, false), Silent(3)};
   EXPECT_EQ(Summarize(reports).words,
-            "no majority that knows the chain: node 1 has lost what it knew and can't vote; 1 "
+            "no majority that knows the chain: node 1 has lost its data and can't vote; 1 "
             "other answers, 2 are needed; no answer from node 3");
 }
 

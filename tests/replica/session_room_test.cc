@@ -25,7 +25,7 @@ TEST(SessionRoomTest, ALeaderRefusesANewSessionWithoutABlockAndServesTheOthers) 
   node.Turns();
   ASSERT_EQ(node.answers.size(), 1U);
   EXPECT_EQ(node.answers[0].answer.code, Code::kFull);
-  EXPECT_NE(node.answers[0].answer.message.find("no room for this client's session"),
+  EXPECT_NE(node.answers[0].answer.message.find("no capacity for this client's session"),
             std::string::npos);
   EXPECT_EQ(node.Tip(), tip);
   node->Submit(3, PutOf(7, 2));

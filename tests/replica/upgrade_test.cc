@@ -101,7 +101,7 @@ TEST_F(GateTest, AnOlderProgramStopsAnUpgradeEvenIfItIsLeftOut) {
   Upgrade(1U << 3);
   ASSERT_EQ(node_.answers.size(), 1U);
   EXPECT_EQ(node_.answers[0].answer.code, Code::kUsage);
-  EXPECT_TRUE(Says(node_.answers[0], "node 3 runs a program that is too old"));
+  EXPECT_TRUE(Says(node_.answers[0], "node 3 runs a release that is too old"));
   EXPECT_EQ(node_.Tip(), 1U);
 }
 
@@ -164,7 +164,7 @@ TEST_F(GateTest, ANodeTakesNoBlockOfALaterVersionAndSaysWhy) {
   node_.Pass(10'000);
   EXPECT_EQ(node_.Tip(), 1U);
   EXPECT_TRUE(node_.writes.empty());
-  EXPECT_NE(node_->Report().words.find("Start it with a newer program"), std::string::npos);
+  EXPECT_NE(node_->Report().words.find("Start it with a newer release"), std::string::npos);
 }
 
 }  // namespace

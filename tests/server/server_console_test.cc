@@ -277,10 +277,10 @@ TEST_F(ConsoleOfTwoTest, ALinkIsCutAndMended) {
   EXPECT_EQ(Say("failLink(1,2)"),
             "the link between node 1 and node 2 is cut, in both directions\n");
   EXPECT_TRUE(Contains(Say("status"), "link to node 2: cut\n"));
-  EXPECT_EQ(Say("fixLink 2 1"), "the link between node 1 and node 2 is mended\n");
+  EXPECT_EQ(Say("fixLink 2 1"), "the link between node 1 and node 2 is restored\n");
   EXPECT_FALSE(Contains(Say("status"), "cut"));
   EXPECT_EQ(Say("failLink 2"), "the link between node 1 and node 2 is cut, in both directions\n");
-  EXPECT_EQ(Say("fixLink(P1,P2)"), "the link between node 1 and node 2 is mended\n");
+  EXPECT_EQ(Say("fixLink(P1,P2)"), "the link between node 1 and node 2 is restored\n");
 }
 
 TEST_F(ConsoleOfTwoTest, WrongEndsOfALinkAreAnsweredWithTheRightForm) {
@@ -316,7 +316,7 @@ TEST_F(ConsoleOfTwoTest, ReconnectLeavesOutWhomItIsTold) {
   Say("failLink(1,2)");
   EXPECT_EQ(Say("reconnect"),
             "the connections to node 2 were closed and are being opened again; the link to node 2 "
-            "stays cut until fixLink mends it\n");
+            "stays cut until fixLink restores it\n");
 }
 
 TEST_F(ConsoleOfTwoTest, ReconnectKnowsOnlyOtherNodes) {

@@ -138,7 +138,7 @@ TEST(ForgettingTest, WithAMajorityWipedNobodyLeadsAndAllThatIsLeftIsLearned) {
     }
     s.world.RunFor(2 * kSecond);
     EXPECT_EQ(s.world.Leader(), 0U);
-    EXPECT_NE(s.Words(4).find("nodes 1, 2 and 3 have lost what they knew"), std::string::npos)
+    EXPECT_NE(s.Words(4).find("nodes 1, 2 and 3 have lost their data"), std::string::npos)
         << s.Words(4);
     EXPECT_NE(s.Words(4).find("cairn recover"), std::string::npos);
     const Slot decided = s.world.replica(4).acceptor().log().decided();

@@ -16,6 +16,7 @@
 #include "load/report.h"
 #include "net/wire/tcp.h"
 #include "render/summary.h"
+#include "text/plural.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -196,7 +197,7 @@ Status Bench::Fill(load::LoadOptions options) {
   if (!run.ok()) {
     return run.status();
   }
-  *streams_.err << "put " << run->result.operations << " keys, "
+  *streams_.err << "put " << text::Plural(run->result.operations, "key") << ", "
                 << static_cast<std::uint64_t>(run->result.Throughput()) << " per second\n"
                 << load::BenchRemarks(run.value());
   const Code worst = run->result.WorstError();

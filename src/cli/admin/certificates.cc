@@ -188,7 +188,7 @@ void AddPrefixOptions(CLI::App* command, api::Caller* limits, CLI::Option* clien
 void AddCertificates(CLI::App* keys, int* exit_code, const Streams& streams) {
   const auto words = std::make_shared<CertificateWords>();
   CLI::App* verb = keys->add_subcommand(
-      "certs", "Make an authority, and the TLS certificates of the nodes and of clients");
+      "certs", "Create a certificate authority, and TLS certificates for nodes and clients");
   CLI::Option* clients =
       verb->add_option("CLIENT", words->order.clients, "the clients that need a certificate");
   verb->add_option("--config", words->config, "the cluster file")->type_name("FILE");
@@ -205,7 +205,7 @@ void AddCertificates(CLI::App* keys, int* exit_code, const Streams& streams) {
                        std::to_string(config::kUsualCertificateDays) + ")")
       ->type_name("N");
   verb->add_flag("--renew", words->order.renew,
-                 "renew all certificates, not only those in the last third of their time");
+                 "renew all certificates, not only those in the last third of their lifetime");
   verb->add_flag("--json", words->json, "print JSON");
   verb->callback([=] {
     const Status status = MakeCertificates(*words, streams);

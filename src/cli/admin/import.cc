@@ -18,6 +18,7 @@
 #include "offline/new_place.h"
 #include "system/clock.h"
 #include "system/progress.h"
+#include "text/plural.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -136,10 +137,10 @@ text::Json ImportedJson(const offline::Imported& made, const config::Cluster& cl
 std::string ImportedText(const offline::Imported& made, const config::Cluster& cluster) {
   const offline::ImportCounts& counts = made.counts;
   std::string text = fmt::format(
-      "imported {} key{} and {} lease{} at revision {}: cluster {}\n"
+      "imported {} and {} at revision {}: cluster {}\n"
       "its cluster key is new, so keep it: {}\n",
-      text::CountText(counts.keys), counts.keys == 1 ? "" : "s", text::CountText(counts.leases),
-      counts.leases == 1 ? "" : "s", counts.revision, text::Quote(cluster.name), made.cluster_key);
+      text::Plural(counts.keys, "key"), text::Plural(counts.leases, "lease"), counts.revision,
+      text::Quote(cluster.name), made.cluster_key);
   if (!cluster.cluster_key.empty()) {
     text += "the cluster file names another key; replace it there, or no proof will verify\n";
   }
@@ -147,8 +148,8 @@ std::string ImportedText(const offline::Imported& made, const config::Cluster& c
           offline::StartLines(made.directories);
   text += fmt::format(
       "\nWhat clients must know:\n"
-      "- The store has no past: a read or a watch before revision {} gets `compacted`.\n"
-      "- Leases have their full time, from when the nodes start.\n",
+      "- Older versions are not imported: a read or a watch before revision {} gets `compacted`.\n"
+      "- Leases restart with their full TTL when the nodes start.\n",
       made.compacted);
   return text +
          (made.new_revision == counts.revision

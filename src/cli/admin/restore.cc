@@ -20,6 +20,7 @@
 #include "render/render.h"
 #include "system/clock.h"
 #include "system/progress.h"
+#include "text/plural.h"
 #include "text/text.h"
 #include "text/time_input.h"
 
@@ -79,7 +80,7 @@ Result<Restored> RestoreCluster(const RestoreWords& words) {
   system::Progress shown(system::Progress::Terminal());
   const auto progress = [&](Slot slot, std::uintmax_t bytes) {
     shown.Show(bytes, old.bytes(), [&] {
-      return "restores: " + text::CountText(slot) + " blocks, " + text::SizeText(bytes);
+      return "restoring: " + text::Plural(slot, "block") + ", " + text::SizeText(bytes);
     });
   };
   const auto base_progress = [&](std::uint64_t done, std::uint64_t all) {

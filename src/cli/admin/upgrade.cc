@@ -47,8 +47,9 @@ int RunUpgrade(const Invocation& verb, const std::vector<NodeId>& without) {
   } else if (!result.ok()) {
     *verb.streams.err << "cairn upgrade: " << result.message << "\n";
   } else if (changed) {
-    *verb.streams.err << "This can't be undone: from now on, every node needs a program that runs "
-                      << "cluster version " << after << ".\n";
+    *verb.streams.err
+        << "This can't be undone: from now on, every node needs a release that supports "
+        << "cluster version " << after << ".\n";
     *verb.streams.out << "cluster version " << after
                       << (result.slot == 0 ? "" : " from slot " + text::CountText(result.slot))
                       << "\n";
@@ -64,11 +65,11 @@ void AddUpgrade(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto without = std::make_shared<std::vector<NodeId>>();
   CLI::App* command = AddVerb(
       app, context, "upgrade",
-      "Raise the cluster version once all nodes run the new program; this can't be undone",
+      "Raise the cluster version once all nodes run the new release; this can't be undone",
       std::make_shared<Words>(),
       [without](const Invocation& verb, const Words&) { return RunUpgrade(verb, *without); });
   AddNodes(command, "--without", without.get(),
-           "upgrade although this node is down; it can rejoin only with the new program");
+           "upgrade although this node is down; it can rejoin only with the new release");
 }
 
 }  // namespace cairn::cli

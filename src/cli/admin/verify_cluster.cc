@@ -8,6 +8,7 @@
 #include "chain/block_format.h"
 #include "client/admin.h"
 #include "client/roll.h"
+#include "text/plural.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -261,7 +262,7 @@ class Comparison {
           std::to_string(voters_) + (voters_ == verdict_.nodes.size() ? " nodes" : " voters") +
           (std::ranges::any_of(verdict_.nodes, &NodeVerdict::is_starting) ? " can serve, "
                                                                           : " answer, ") +
-          std::to_string(QuorumOf(voters_)) + " are needed");
+          std::to_string(QuorumOf(voters_)) + (voters_ == 1 ? " is needed" : " are needed"));
     }
     return reference_ != nullptr && reference_->reachable
                ? proofs_
@@ -298,7 +299,7 @@ std::string NodeLine(const NodeVerdict& node, const ClusterVerdict& verdict) {
         ", equal to " + Name(verdict.reference) + " up to slot " + text::CountText(node.compared);
   }
   return line + (node.blocks > 0 && node.problem.ok()
-                     ? ", " + text::CountText(node.blocks) + " blocks verified" +
+                     ? ", " + text::Plural(node.blocks, "block") + " verified" +
                            (node.base == 0
                                 ? ""
                                 : ", from its base at slot " + text::CountText(node.base) + " on")
@@ -324,10 +325,11 @@ std::string VerdictText(const ClusterVerdict& verdict) {
     text += Name(node.node) + ": " + NodeLine(node, verdict) + "\n";
   }
   if (verdict.status.ok()) {
-    text += "the nodes that answer hold one chain: equal at slot " +
+    text += "the nodes that answer have the same chain up to slot " +
             text::CountText(verdict.common) + " (" + verdict.hash.Hex() + "); " +
-            text::CountText(verdict.blocks) + " blocks and " + text::CountText(verdict.requests) +
-            " requests verify: hashes, links, nonces and request roots\n";
+            text::Plural(verdict.blocks, "block") + " and " +
+            text::Plural(verdict.requests, "request") +
+            " verified: hashes, links, nonces and request roots\n";
   }
   return text;
 }

@@ -82,7 +82,7 @@ void AddWait(CLI::App* app, const std::shared_ptr<Context>& context) {
   AddNodes(verb, "--readmitted", &wanted->readmitted,
            "these nodes have caught up and vote again, as after the loss of their disks");
   verb->add_flag("--same-tip", wanted->same_tip,
-                 "all members, except those of --down, have applied the same newest block");
+                 "all members, except those named with --down, have applied the same newest block");
   verb->footer(
       "All conditions must hold at the same time. At the timeout the exit code is 3, or 4 if no "
       "leader has a majority.");

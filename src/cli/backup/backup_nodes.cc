@@ -117,7 +117,7 @@ Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& 
   if (nodes.answering.empty()) {
     std::ranges::sort(old);
     return old.empty() ? refusal
-                       : Status::Usage("the program of " + text::NodesText(old) +
+                       : Status::Usage("the release of " + text::NodesText(old) +
                                        " is too old for backups; upgrade one node, which needs no "
                                        "`cairn upgrade`, or copy the directory of a stopped node");
   }

@@ -7,6 +7,7 @@
 #include "cli/backup/shared_output.h"
 #include "ops/scan.h"
 #include "system/progress.h"
+#include "text/plural.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -91,7 +92,7 @@ int RunExport(const Invocation& verb, const Words& words) {
     for (const api::Entry& entry : scan.entries()) {
       status = status.ok() ? lines.Add(entry) : status;
     }
-    progress.Show(0, 0, [&lines] { return text::CountText(lines.keys()) + " keys"; });
+    progress.Show(0, 0, [&lines] { return text::Plural(lines.keys(), "key"); });
     return status.ok() && verb.streams.out->good();
   });
   progress.Erase();

@@ -19,6 +19,7 @@
 #include "text/lines.h"
 #include "text/mistake.h"
 #include "text/packed.h"
+#include "text/plural.h"
 #include "text/text.h"
 
 namespace cairn::cli {
@@ -212,10 +213,8 @@ class BatchRun {
       return;
     }
     *streams_.err << (status.ok() ? "" : "cairn batch: " + status.message() + "\n")
-                  << text::CountText(done_) << " lines executed in " << text::SecondsText(took)
-                  << (deleted_ > 0 ? ", " + text::CountText(deleted_) +
-                                         (deleted_ == 1 ? " key deleted" : " keys deleted")
-                                   : "")
+                  << text::Plural(done_, "line") << " executed in " << text::SecondsText(took)
+                  << (deleted_ > 0 ? ", " + text::Plural(deleted_, "key") + " deleted" : "")
                   << (not_found_ > 0 ? ", " + text::CountText(not_found_) + " without a key" : "")
                   << (condition_failed_ > 0
                           ? ", " + text::CountText(condition_failed_) + " whose condition failed"

@@ -266,10 +266,12 @@ void AddPast(CLI::App* app, const std::shared_ptr<Context>& context) {
   history->footer(kDashes);
 
   auto compacted = std::make_shared<Words>();
-  CLI::App* compact = AddVerb(app, context, "compact", "Discard the history before REVISION",
-                              compacted, [](const Invocation& verb, const Words& given) {
-                                return RunCompact(verb, given.at.value_or(0));
-                              });
+  CLI::App* compact = AddVerb(
+      app, context, "compact",
+      "Discard the versions of keys from before REVISION; their blocks stay until they are pruned",
+      compacted, [](const Invocation& verb, const Words& given) {
+        return RunCompact(verb, given.at.value_or(0));
+      });
   AddAt(compact, compacted, "REVISION", "the oldest revision that stays readable");
   compact->get_option("REVISION")->required();
 

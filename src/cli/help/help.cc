@@ -66,8 +66,9 @@ Status PrintHelp(const VerbDoc& program, const HelpWords& words, std::ostream& o
 
 void AddHelp(CLI::App* app, int* exit_code, const Streams& streams) {
   const auto words = std::make_shared<HelpWords>();
-  CLI::App* help = app->add_subcommand("help", "Show the verbs, or the options of one");
-  CLI::Option* verbs = help->add_option("VERB", words->verbs, "the verb to explain");
+  CLI::App* help =
+      app->add_subcommand("help", "List the commands, or show the options of a command");
+  CLI::Option* verbs = help->add_option("NAME", words->verbs, "the command to explain");
   CLI::Option* man = help->add_option("--man", words->man, "write the man pages into DIR")
                          ->check(NotEmpty("name a directory"))
                          ->type_name("DIR")

@@ -67,7 +67,7 @@ std::string VerbRows(const std::vector<VerbDoc>& verbs, bool with_examples) {
   std::string rows;
   std::string last_title;
   for (const VerbDoc& verb : verbs) {
-    const std::string title = verb.group.empty() ? "Verbs" : verb.group;
+    const std::string title = verb.group.empty() ? "Commands" : verb.group;
     rows += title == last_title ? "" : "\n" + title + ":\n";
     last_title = title;
     rows += HelpRow(verb.name, width, verb.summary);
@@ -91,9 +91,9 @@ std::string HelpText(const VerbDoc& verb) {
     text += "Alias: " + CLI::detail::join(verb.aliases, ", ") + "\n";
   }
   text += is_program ? CommonCommandRows() : "";
-  text +=
-      OptionRows("Arguments", verb.arguments) + VerbRows(verb.verbs, !is_program) +
-      OptionRows(is_program ? "Common options, before or after the verb" : "Options", verb.options);
+  text += OptionRows("Arguments", verb.arguments) + VerbRows(verb.verbs, !is_program) +
+          OptionRows(is_program ? "Common options, before or after the command" : "Options",
+                     verb.options);
   std::istringstream notes(verb.notes.empty() ? "" : "\n" + verb.notes);
   for (std::string line; std::getline(notes, line);) {
     text += line.starts_with(' ') ? line + "\n" : WrappedBehind("", line);
@@ -104,7 +104,7 @@ std::string HelpText(const VerbDoc& verb) {
   }
   if (!verb.verbs.empty()) {
     text += "\n`cairn help " + (is_program ? "" : verb.Path() + " ") +
-            "VERB` shows the arguments and options of a verb.\n";
+            "COMMAND` shows the arguments and options of a command.\n";
   }
   return text;
 }

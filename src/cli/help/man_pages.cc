@@ -63,7 +63,7 @@ std::string RoffPage(const VerbDoc& verb, const std::string& name, const std::st
          RoffSection("NAME", Roff(name + " - " + verb.summary) + "\n") +
          RoffSection("SYNOPSIS", RoffLines(verb.Usages())) +
          RoffSection("DESCRIPTION", RoffDescription(verb)) +
-         RoffSection("ARGUMENTS", RoffOptions(verb.arguments)) + RoffSection("VERBS", verbs) +
+         RoffSection("ARGUMENTS", RoffOptions(verb.arguments)) + RoffSection("COMMANDS", verbs) +
          RoffSection("OPTIONS", RoffOptions(verb.options)) +
          RoffSection("EXAMPLES", verb.examples.empty() ? "" : RoffLines(verb.examples)) +
          RoffSection("SEE ALSO", see_also);

@@ -169,7 +169,7 @@ std::vector<std::string> VerbDoc::Usages() const {
     usages.push_back(usage + (options.empty() ? "" : " [OPTIONS]") + last);
   }
   if (!verbs.empty()) {
-    usages.push_back(command + " VERB [ARGUMENTS] [OPTIONS]");
+    usages.push_back(command + " COMMAND [ARGUMENTS] [OPTIONS]");
   }
   return usages;
 }

@@ -186,7 +186,7 @@ void AddLeaseCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
         ->required()
         ->type_name("");
   };
-  add("keep-alive", "Renew a lease for its full time",
+  add("keep-alive", "Renew a lease for its full TTL",
       [](const Context& c, client::Client& client, const LeaseWords& words) {
         return Ask(c, client, words, true);
       });

@@ -102,10 +102,18 @@ Status CheckAuthor(const std::string& who, const chain::Proven& proven) {
     return Status::Usage("--author applies only to a receipt");
   }
   const std::optional<keys::PublicKey> key = keys::ParsePublicKey(who);
-  return proven.request->request.author == keys::AuthorOf(key.value_or(config::KeyOfName(who)))
-             ? Status::Ok()
-             : Status::Integrity("the request is not by " + text::Quote(who) +
-                                 (key ? "" : "; if that client has a key, give the key instead"));
+  const Author& author = proven.request->request.author;
+  if (author == keys::AuthorOf(key.value_or(config::KeyOfName(who)))) {
+    return Status::Ok();
+  }
+  if (author.IsNone()) {
+    return Status::Integrity("the receipt does not record which client sent the request");
+  }
+  const std::string found = "the request is by the client " + config::AuthorText({}, author);
+  return Status::Integrity(key ? found + ", not by " + text::Quote(who)
+                               : found + ", and a name matches only a client without a key. If " +
+                                     text::Quote(who) +
+                                     " has a `key` in the cluster file, pass that key to --author");
 }
 
 Status CheckFileDemands(const ProveWords& words, const ProofFile& file) {
@@ -408,7 +416,8 @@ void AddDemands(CLI::App* verb, ProveWords* words) {
           "--witness", [words](const std::string& key) { words->witness = key; },
           "this witness (a C2SP verifier key) must also have signed the head")
       ->type_name("VKEY");
-  verb->add_option("--head", words->head_file, "a recent head that you trust; exposes retired keys")
+  verb->add_option("--head", words->head_file,
+                   "a recent head that you trust; detects proofs that retired keys have signed")
       ->type_name("FILE");
   verb->add_flag("--newest", words->demands.newest, "the proof must be for its head's revision");
   verb->add_option_function<std::string>(

@@ -101,7 +101,7 @@ const std::vector<Shell::Command>& Shell::Commands() {
        &Shell::RunPrune},
       {"fault",
        "fault failLink A B, fault fixLink A B, fault failProcess N, fault partition N..., fault "
-       "heal or fault STOP N",
+       "heal, or another fault with its node, as in fault pause 2",
        "injects a fault, if the cluster file allows it; `cairn help fault` lists the faults",
        &Shell::RunFault},
       {"failLink", "failLink(A, B)", "cuts the link between two nodes", &Shell::RunFailLink},

@@ -307,7 +307,7 @@ bool Exchange::SendCall(Link& link) {
 void Exchange::PassOldNode(NodeId node) {
   const std::string why =
       "node " + std::to_string(node) +
-      " runs a program that is too old for this command: restart it with the new program first";
+      " runs a release that is too old for this command: restart it with the new release first";
   hint_ = view_->leader;
   if (node == hint_ || too_old_.size() == links_->size() || options_.only_preferred) {
     Settle(node, 0, ResultOf(Status::Usage(why)));

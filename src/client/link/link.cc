@@ -60,7 +60,7 @@ Result<std::uint64_t> Link::Send(const api::CallBody& body) {
 
 void Link::RefuseAsTooNew(std::uint64_t id, ClusterVersion needed) {
   const Status why = NeedsVersion(
-      "node " + std::to_string(node()) + " runs an older program, and a request of more than 1 MiB",
+      "node " + std::to_string(node()) + " runs an older release, and a request of more than 1 MiB",
       needed);
   // The node may run another program by now: then the write is sent again, after another Hello.
   greeted_ = environment_->now() < welcomed_at_ + kWelcomeHolds;

@@ -23,11 +23,12 @@ bool IsOfVersion2(const Request& request) {
 bool HasLargeValue(const api::Entry& entry) { return entry.value.size() > kMaxValueBytesAtFirst; }
 
 api::Answer TooLargeToRead(const std::string& value) {
-  return {.code = Code::kTooLarge,
-          .message = value +
-                     " has more than 1 MiB, which this client can't read: use the program "
-                     "that the nodes run",
-          .value = {}};
+  return {
+      .code = Code::kTooLarge,
+      .message =
+          value +
+          " has more than 1 MiB, which this client can't read: use the release that the nodes run",
+      .value = {}};
 }
 
 api::Answer TooLargeToRead(const api::Entry& entry) {
@@ -93,7 +94,7 @@ api::ReplyBody ForOldClient(api::ChainPart part) {
     return api::Answer{.code = Code::kUsage,
                        .message = "block " + std::to_string((*newer)->slot()) +
                                   " has a kind of request that is newer than this client: read the "
-                                  "chain with the program that the nodes run",
+                                  "chain with the release that the nodes run",
                        .value = {}};
   }
   part.blocks.erase(newer, part.blocks.end());

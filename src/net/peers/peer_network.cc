@@ -371,13 +371,13 @@ std::optional<replica::Inbound> PeerNetwork::Impl::TakeFromPeer() {
 void PeerNetwork::Impl::HearFault(NodeId peer, const LinkFault& fault) {
   if (!options.allow_faults) {
     Drop("node " + std::to_string(peer) +
-         " asks to cut or mend its link to this node, whose cluster file does not allow faults");
+         " asks to cut or restore its link to this node, whose cluster file does not allow faults");
     return;
   }
   const bool was_cut = links.IsCut(peer);
   links.Hear(peer, fault.cut, fault.reminder);
   if (links.IsCut(peer) != was_cut) {
-    limiter.Warn("node " + std::to_string(peer) + (fault.cut ? " cuts" : " mends") +
+    limiter.Warn("node " + std::to_string(peer) + (fault.cut ? " cuts" : " restores") +
                  " its link to this node");
   }
 }

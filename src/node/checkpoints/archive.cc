@@ -85,7 +85,7 @@ Status CheckArchiveRoom(const std::string& folder) {
              ? Status::Ok()
              : Status::Other("the disk of the archive " + folder + " has less than " +
                              std::to_string(kDiskFloorBytes >> 20) +
-                             " MiB free. Make room there, or move archive files away.");
+                             " MiB free. Free some space there, or move archive files away.");
 }
 
 Status CopyToArchive(const storage::Ledger& ledger, const backup::Start& start,

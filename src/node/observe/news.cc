@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/limits.h"
+#include "text/plural.h"
 #include "text/text.h"
 
 namespace cairn::node {
@@ -20,9 +21,7 @@ constexpr Slot kFarBehind = 2 * kRecentBlocks;
 constexpr Micros kFirstBlocks = kSecond;
 constexpr Micros kProgressEvery = 5 * kSecond;
 
-std::string Blocks(Slot count) {
-  return text::CountText(count) + (count == 1 ? " block" : " blocks");
-}
+std::string Blocks(Slot count) { return text::Plural(count, "block"); }
 
 /// "block 5", "blocks 5 to 9".
 std::string Range(Slot first, Slot last) {

@@ -22,7 +22,7 @@ void TellOfStrangers(replica::Replica* replica, net::PeerNetwork* peers) {
       case Kind::kReplaced:
         peers->TellReplaced(stranger.node, stranger.incarnation);
         spdlog::warn(
-            "node {} at {} speaks as incarnation {}, which the chain has replaced: its messages "
+            "node {} at {} runs as incarnation {}, which the chain has replaced: its messages "
             "are ignored. If it does not start over within seconds, stop it, move its data "
             "directory away, and start it with the one that the chain knows, or with an empty one",
             stranger.node, at, incarnation);

@@ -23,7 +23,7 @@ constexpr std::size_t kMaxOutcomeBytes = std::size_t{512} << 10;
 
 constexpr const char* kTooOldForProofs =
     "this client is too old for the cluster's proofs: it can't follow a change of members, and a "
-    "majority of the keys before that change is gone. Use the program that the nodes run";
+    "majority of the keys before that change is gone. Use the release that the nodes run";
 
 /// The place of the request that the call means. Requires: the block is applied.
 Result<std::uint32_t> PlaceIn(const Block& block, const api::ReceiptCall& call,
@@ -74,13 +74,13 @@ Status CheckReadable(const Request& request, const api::ReceiptCall& call, Clust
   }
   if (request.value.size() <= kMaxValueBytesAtFirst) {
     return Status::Usage(
-        "this kind of request is newer than this client: use the program that the nodes run");
+        "this kind of request is newer than this client: use the release that the nodes run");
   }
   return call.hash_only
              ? Status::Ok()
              : Status(Code::kTooLarge,
                       "the request has more than 1 MiB, which this client can't read: use "
-                      "--hash-only, or the program that the nodes run");
+                      "--hash-only, or the release that the nodes run");
 }
 
 Slot SlotOf(const std::variant<api::HeadCall, api::ReceiptCall>& call) {
@@ -305,10 +305,10 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
                            "; its newest is " + std::to_string(applied)
       : heads.missing() != 0   ? "this node lacks a block that names the keys of the members"
       : heads.origin().empty() ? "the chain does not name the keys of the members yet: all nodes "
-                                 "must be up once with a program that supports proofs"
+                                 "must be up once with a release that supports proofs"
       : heads.newest().size > slot
           ? "too few of the members that this client knows have signed a head in time: start "
-            "them, or use the program that the nodes run"
+            "them, or use the release that the nodes run"
           : "no majority of the members has signed a head in time");
   if (waiting.asked && heads.newest(speaks).size > slot) {
     proof = std::visit([&](const auto& call) { return Prove(call, waiting); }, waiting.call);

@@ -43,11 +43,12 @@ TEST_F(MemberVerbsTest, TheListShowsEachMemberAndWhatTheClusterBears) {
                 version +
                 "        0       connected\n"
                 "4     joining  127.0.0.1:5004  5104       -        -       not connected\n"
-                "3 voters bear 1 failure\n");
+                "3 voters tolerate 1 failure\n");
 
   fake_.nodes[3].up = false;
   ASSERT_EQ(Cairn({"member", "list"}), 0) << err_;
-  EXPECT_TRUE(out_.ends_with("without node 3, 2 of 3 voters bear no further failure\n")) << out_;
+  EXPECT_TRUE(out_.ends_with("without node 3, 2 of 3 voters tolerate no further failure\n"))
+      << out_;
   ASSERT_EQ(Cairn({"member", "list", "--json"}), 0) << err_;
   const text::Json json = text::Json::parse(out_);
   EXPECT_EQ(json["bears"], 0);
@@ -81,7 +82,7 @@ TEST_F(MemberVerbsTest, StatusCountsOnlyVoters) {
 
 TEST_F(MemberVerbsTest, ARemovalEndsWithWhatTheClusterBearsAndStatusNamesTheNode) {
   ASSERT_EQ(Cairn({"member", "remove", "3"}), 0) << err_;
-  EXPECT_EQ(out_, "node 3 may be switched off; 2 voters bear no failure\n");
+  EXPECT_EQ(out_, "node 3 may be switched off; 2 voters tolerate no failure\n");
   ASSERT_EQ(Cairn({"status"}), 0) << err_;
   EXPECT_TRUE(
       Contains(out_,
@@ -111,7 +112,7 @@ TEST_F(MemberVerbsTest, AMemberThatTheFileLacksCanBeNamed) {
   ASSERT_EQ(Cairn({"get", "k", "--stale", "--node", "4"}), 0) << err_;
   EXPECT_EQ(fake_.order.back(), 4U);
   ASSERT_EQ(Cairn({"member", "promote", "4"}), 0) << err_;
-  EXPECT_EQ(out_, "node 4 votes; 4 voters bear 1 failure\n");
+  EXPECT_EQ(out_, "node 4 votes; 4 voters tolerate 1 failure\n");
 }
 
 }  // namespace

@@ -97,8 +97,9 @@ TEST_F(VerifyClusterTest, EqualNodesAreComparedByOneBlockEachAndOneChainIsVerifi
       EXPECT_EQ(CallsTo(node), 2U);  // its status and one block
     }
   }
-  EXPECT_NE(VerdictText(verdict).find("equal at slot 20 (" + chain_.back()->hash.Hex() + ")"),
-            std::string::npos);
+  EXPECT_NE(
+      VerdictText(verdict).find("the same chain up to slot 20 (" + chain_.back()->hash.Hex() + ")"),
+      std::string::npos);
 }
 
 TEST_F(VerifyClusterTest, EveryChainIsVerifiedIfThatIsAskedFor) {

@@ -52,7 +52,7 @@ TEST_F(ExchangeTest, ACommandNamesTheLeaderThatIsTooOldForIt) {
   fake_.nodes[1].welcome.leader = 1;
   const OperationResult result = client_.Manage({.node = 2});
   EXPECT_EQ(result.code, Code::kUsage);
-  EXPECT_TRUE(result.message.starts_with("node 1 runs a program that is too old"))
+  EXPECT_TRUE(result.message.starts_with("node 1 runs a release that is too old"))
       << result.message;
 }
 

@@ -66,7 +66,7 @@ function nodeNews(was, node, old, now) {
     turn((each) => each.paused, ['is paused.', text('It neither hears nor answers the others.', effect)], ['is resumed.', outlook(now)]),
     turn((each) => each.forgot, ['has no vote.', text('It does not know what it has promised, so it only learns blocks.', outlook(now))], null),
     from.forgot && node.votes && say('is readmitted, and votes again.', 'It has the chain, and the others have decided a block that names its new incarnation.', 'good'),
-    turn((each) => each.full, ['has a full disk.', outlook(now)], ['has room on its disk again.', outlook(now)]),
+    turn((each) => each.full, ['has a full disk.', outlook(now)], ['has free space on its disk again.', outlook(now)]),
     turn((each) => each.work === 'installs', ['fetches a checkpoint.', 'It lacks blocks that the others have pruned.'], null),
     turn((each) => each.work === 'repairs', ['lacks blocks that its disk has lost.', 'It asks the others for them, by their hashes.'],
       node.now.lost === 0 && ['has all of its blocks again.', '']),
@@ -130,7 +130,7 @@ function linkNews(old, now) {
   const effect = text(network(now), outlook(now));
   return [
     cut.length > 0 && event(sentence(linksAre(cut, 'cut')), parted ? '' : effect, 'bad'),
-    mended.length > 0 && event(sentence(linksAre(mended, 'mended')), joined.length > 0 ? '' : effect, 'good'),
+    mended.length > 0 && event(sentence(linksAre(mended, 'restored')), joined.length > 0 ? '' : effect, 'good'),
     joined.length > 0 && event(sentence(clause(joined, 'is connected again', 'are connected again')), effect, 'good'),
     parted && now.writes !== 'forming' && event(sentence(`${clause(apart, 'is', 'are')} cut off from ${nodes(now.main)}`), effect, 'bad'),
   ];

@@ -74,7 +74,7 @@ export class Ring {
     this.hinted = [a, b];
     const cut = a && this.cluster.link(a, b) === 'cut';
     $('hint').replaceChildren(...(!this.cluster.allowFaults ? []
-      : a ? [`${cut ? 'Mend' : 'Cut'} this link: `, h('code', {}, `cairn fault ${cut ? 'fixLink' : 'failLink'} ${a.id} ${b.id}`)]
+      : a ? [`${cut ? 'Restore' : 'Cut'} this link: `, h('code', {}, `cairn fault ${cut ? 'fixLink' : 'failLink'} ${a.id} ${b.id}`)]
         : ['Press a link to cut it, or a node to select it.']));
   }
 
@@ -105,7 +105,7 @@ export class Ring {
     for (const { a, b, group } of this.links) {
       const state = this.cluster.link(a, b);
       group.setAttribute('class', `link ${state}`);
-      group.setAttribute('aria-label', `Link between nodes ${a.id} and ${b.id}: ${state}. Press to ${state === 'cut' ? 'mend' : 'cut'} it`);
+      group.setAttribute('aria-label', `Link between nodes ${a.id} and ${b.id}: ${state}. Press to ${state === 'cut' ? 'restore' : 'cut'} it`);
     }
     if (this.hinted?.[0]) {
       this.hint(...this.hinted);

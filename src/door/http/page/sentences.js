@@ -21,7 +21,7 @@ export function outlook(state) {
   const missing = idsOf(state, (node) => node.role === 'voter' && !node.active);
   return {
     go: () => `Writes go on: node ${leader} reaches ${share}.`,
-    full: () => `Writes are refused: ${clause(full, 'has a full disk', 'have full disks')}, so the leader finds no majority with room.`,
+    full: () => `Writes are refused: ${clause(full, 'has a full disk', 'have full disks')}, so the leader finds no majority with free space.`,
     held: () => `Writes wait: ${clause(idsOf(state, (node) => node.holds), 'holds back its vote', 'hold back their votes')}, so no block is decided.`,
     election: () => 'Writes wait until the nodes have elected a leader.',
     forming: () => text('At the first start all nodes must be up and connected at the same time.', missing.length > 0 && `It waits for ${nodes(missing)}.`),
