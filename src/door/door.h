@@ -57,6 +57,8 @@ struct InboundCall {
   bool needs_authors = true;
   /// The reply crosses no network as it is, so lists and events may come in parts of kLargePartBytes.
   bool takes_large_parts = false;
+  /// For a watch that has waited: the last revision of which its client has seen anything.
+  std::optional<Revision> seen_by_client = std::nullopt;
 
   [[nodiscard]] Author author() const { return caller == nullptr ? Author{} : caller->author; }
 };

@@ -15,6 +15,13 @@ constexpr Micros kFollowFor = 5 * kSecond;
 
 std::size_t Watches::Serve(door::InboundCall& call, bool gets_changes, const TimeIsUp& time_is_up) {
   api::RangeCall& range = RangeOf(call);
+  const Revision seen = call.seen_by_client.value_or(range.revision + (range.place > 0 ? 1 : 0));
+  // A waiting watch may have moved into revisions that a restore then puts in doubt. It can continue
+  // if its client has seen none of them.
+  if (const kv::Skip* const skip = env_->machine->skips().Doubting(range.revision);
+      skip != nullptr && seen <= skip->sure) {
+    range.revision = skip->sure;
+  }
   Result<api::RangePart> part = index_->Read(range, replies_->LimitsFor(call), time_is_up);
   if (!part.ok()) {
     return index_->WaitOrRefuse(call, part.status());
@@ -23,6 +30,7 @@ std::size_t Watches::Serve(door::InboundCall& call, bool gets_changes, const Tim
   follows_until_ = now + kFollowFor;
   const bool is_up_to_date = part->entries.empty() && part->revision >= env_->machine->revision();
   if (is_up_to_date && range.wait_ms > 0) {
+    call.seen_by_client = seen;
     range.revision = std::max(range.revision, part->revision);
     range.place = part->place;
     CAIRN_CHECK(range.revision >= revision_,

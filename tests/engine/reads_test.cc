@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "chain/block_format.h"
+#include "common/version.h"
 #include "engine/watches.h"
 #include "tests/engine/memory_environment.h"
 #include "tests/kv/random_requests.h"
@@ -16,11 +17,15 @@ namespace {
 class EngineReadsTest : public ::testing::Test {
  protected:
   void Apply(Request request) {
-    kv::StateMachine& machine = host_.machine;
-    const Slot slot = machine.applied() + 1;
+    const Slot slot = host_.machine.applied() + 1;
     request.client = 1;
     request.sequence = request.first_open = slot;
     model_.Apply(request, slot);
+    AppendBlock(std::move(request));
+  }
+  void AppendBlock(Request request) {
+    kv::StateMachine& machine = host_.machine;
+    const Slot slot = machine.applied() + 1;
     host_.chain[slot] = chain::Seal(slot, machine.applied_hash(), 0, {std::move(request)});
     machine.Apply(*host_.chain[slot]);
   }
@@ -169,6 +174,29 @@ TEST_F(EngineReadsTest, AWatchThatWaitsAfterTheRestOfARevisionGetsTheNextChange)
   Put(1);
   Turn();
   EXPECT_EQ(Take(1).value().entries, std::vector{model_.changes().back()});
+}
+
+TEST_F(EngineReadsTest, ARestoreEndsAWaitingWatchOnlyIfItsClientHasSeenADoubtedRevision) {
+  AppendBlock(VersionRequest(kSecondVersion));
+  Put(2);
+  const auto watch_after = [](Revision revision, std::uint32_t place) {
+    return api::RangeCall{.from = "u",
+                          .view = api::View::kChanges,
+                          .revision = revision,
+                          .place = place,
+                          .wait_ms = 600};
+  };
+  Ask(1, watch_after(2, 0));
+  Ask(2, watch_after(2, 1));
+  Ask(3, watch_after(3, 0));
+  Turn();
+  ASSERT_EQ(watches_.size(), 3U);
+  AppendBlock(SkipRequest(1'000, /*doubted=*/1));
+  Apply({.key = "u", .value = "value"});
+  Turn();
+  EXPECT_EQ(Take(1).value().entries.at(0).revision, 1'001U);
+  EXPECT_EQ(std::get<api::Answer>(host_.replies.at(2)).code, Code::kCompacted);
+  EXPECT_EQ(std::get<api::Answer>(host_.replies.at(3)).code, Code::kCompacted);
 }
 
 TEST_F(EngineReadsTest, WhileTheUndoLogIsOnANativeListChangesNodesWithoutTheIndex) {
