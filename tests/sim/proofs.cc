@@ -105,6 +105,13 @@ Result<chain::Proof> Prover::ProveEntries(NodeId node) {
       status = parsed.ok() ? chain::CheckProof(parsed.value(), trusted).status() : parsed.status();
       return status.ok() ? parsed : status;
     }
+    // A client's next call waits for a read point, so its head covers all that any node has applied.
+    Slot read_point = 0;
+    for (const NodeId id : world_->ids()) {
+      read_point = std::max(read_point, world_->Up(id) ? world_->machine(id).applied() : 0);
+    }
+    world_->RunUntil(
+        [&] { return world_->Up(node) && world_->machine(node).applied() >= read_point; }, kSecond);
   }
   return status.ok() ? Status::Unavailable("the run has failed") : status;
 }
