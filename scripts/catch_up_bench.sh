@@ -8,5 +8,6 @@ set -euo pipefail
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 cd "$cairn_root"
+ensure_packages "${build_packages[@]}"
 build_quietly cairn
 exec python3 tests/bench/catch_up.py "${1:-1000000}" "${2:-64}"

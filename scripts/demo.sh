@@ -28,7 +28,8 @@ done
 [[ -z $page || $# == 1 ]] || fail "--page stands alone."
 
 cd "$cairn_root"
-"$cairn_root/scripts/build.sh" || fail "the program could not be built; see above."
+choose_toolchain
+scripts/build.sh
 cairn=$cairn_root/build/cairn
 scratch=$(mktemp -d)
 # Use a new state directory, so that the demo's clients know no older cluster of this cluster file.

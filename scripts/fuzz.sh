@@ -17,7 +17,7 @@ shift $(($# > 0 ? 1 : 0))
 ensure_packages "${build_packages[@]}" "${sanitizer_packages[@]}" >&2
 cd "$cairn_root"
 configure fuzz build/fuzz
-cmake --build build/fuzz --target cairn-fuzz --parallel "$(nproc)" >build/fuzz/build.log ||
+cmake --build build/fuzz --target cairn-fuzz >build/fuzz/build.log ||
   fail "the fuzzers do not compile; see build/fuzz/build.log."
 program=$cairn_root/build/fuzz/cairn-fuzz
 targets=("$@")

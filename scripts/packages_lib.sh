@@ -1,5 +1,5 @@
-# Defines ensure_packages, which provides Debian packages without installing a service. lib.sh
-# sources this file.
+# Finds out which packages the system has, and provides Debian packages without installing a service.
+# lib.sh sources this file.
 
 # shellcheck shell=bash
 
@@ -21,24 +21,28 @@ unused_dependencies+='postgresql.*-common|libjs-.*|fonts-.*|golang-.*|gnupg|gpg)
 other_services='^(dbus|systemd-sysv|postgresql-common|containernetworking-plugins|netavark|gpg-agent)$'
 
 # How to see on a system without apt that a package is there: a header, or a program.
-declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache
+declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja
   [pkg-config]=pkg-config [python3]=python3 [librocksdb-dev]=rocksdb/db.h [libzmq3-dev]=zmq.h
   [cppzmq-dev]=zmq.hpp [libsodium-dev]=sodium.h [libprotobuf-dev]=google/protobuf/message.h
   [protobuf-compiler]=protoc [libssl-dev]=openssl/evp.h [libgtest-dev]=gtest/gtest.h
   [libcli11-dev]=CLI/CLI.hpp [libtomlplusplus-dev]=toml++/toml.h [libspdlog-dev]=spdlog/spdlog.h
   [libfmt-dev]=fmt/format.h [nlohmann-json3-dev]=nlohmann/json.hpp [libedit-dev]=histedit.h
-  [libmimalloc-dev]=mimalloc.h [libnghttp2-dev]=nghttp2/nghttp2.h [libxxhash-dev]=xxhash.h
+  [libnghttp2-dev]=nghttp2/nghttp2.h [libxxhash-dev]=xxhash.h
   [libboost-dev]=boost/beast.hpp
   [curl]=curl [clang]=clang++ [libclang-rt-dev]=clang++ [clang-format-19]=clang-format-19
   [clang-tidy-22]=clang-tidy-22 [flake8]=flake8 [shellcheck]=shellcheck [eslint]=eslint [mypy]=mypy
   [git]=git [make]=make [patch]=patch [procps]=ps [xz-utils]=xz [openssl]=openssl [strace]=strace
   [tmux]=tmux [llvm]=llvm-symbolizer [etcd-client]=etcdctl [python3-pytest]=pytest
   [promtool]=promtool [prometheus]=promtool [systemd]=systemd-analyze [zsh]=zsh [man-db]=man
-  [nodejs]=node)
+  [nodejs]=node [libfaketime]=faketime)
 
 # Prints the named packages that are not installed, on one line.
 missing_packages() {
   local package state missing=()
+  # Usually all are installed, which one query shows much faster.
+  if state=$(dpkg-query -W -f '${db:Status-Abbrev}\n' "$@" 2>/dev/null) && ! grep -qv '^.i' <<<"$state"; then
+    return 0
+  fi
   for package in "$@"; do
     state=$(dpkg-query -W -f '${db:Status-Abbrev}' "$package" 2>/dev/null || true)
     [[ $state == ?i* ]] || missing+=("$package")
@@ -52,42 +56,80 @@ root_command() {
     return 0
   fi
   command -v sudo >/dev/null || return 1
-  if [[ -t 0 ]]; then
-    echo "sudo"
-  elif sudo -n true 2>/dev/null; then
+  # Many machines have sudo, but do not allow this user to run it.
+  if sudo -n true 2>/dev/null; then
     echo "sudo -n"
+  elif [[ -t 0 ]] && sudo -v; then
+    echo "sudo"
   else
     return 1
   fi
 }
 
-# Whether the header or the program is there.
-has_sign() {
-  if [[ $1 == *.h || $1 == *.hpp ]]; then
-    [[ -f /usr/include/$1 ]] || printf '#if !__has_include(<%s>)\n#error\n#endif\n' "$1" |
-      "${CXX:-c++}" -E -x c++ - &>/dev/null
-  else
-    command -v "$1" >/dev/null
+has_apt() { command -v dpkg-query >/dev/null && command -v apt-get >/dev/null; }
+
+has_package_lists() { [[ -n $(apt-get indextargets 2>/dev/null) ]]; }
+
+# Whether this user can install the build's packages with apt, in versions that suffice. If apt can't
+# get its lists, the answer is yes, so that the installation reports the missing network.
+apt_can_install() {
+  has_apt || return
+  has_package_lists || update_package_lists
+  if has_package_lists; then
+    apt-get satisfy --simulate --no-install-recommends "${build_packages[@]:?}" \
+      'g++ (>= 4:12), cmake (>= 3.25), librocksdb-dev (>= 7.8)' &>/dev/null || return
   fi
+  root_command >/dev/null
 }
 
-# For a system without apt: says which of the named packages are missing. That is no error, because
-# CMake may find a library where the compiler alone does not.
-name_missing_packages() {
-  local package sign missing=() unknown=()
+# Whether the compiler's preprocessor finds the condition true.
+compiler_confirms() {
+  printf '#if !(%s)\n#error\n#endif\n' "$1" | "${CXX:-c++}" -E -x c++ - &>/dev/null
+}
+
+# Whether the header or the program is there. The compiler and CMake must also be new enough.
+has_sign() {
+  local prefix prefixes
+  case $1 in
+    c++) compiler_confirms '__GNUC__ >= 12 || __clang_major__ >= 14' ;;
+    cmake) printf 'cmake version 3.25\n%s\n' "$(cmake --version 2>/dev/null | head -n 1)" | sort -CV ;;
+    *.h | *.hpp)
+      IFS=: read -ra prefixes <<<"${CMAKE_PREFIX_PATH:-}"
+      for prefix in "${prefixes[@]}"; do
+        [[ ! -f $prefix/include/$1 ]] || return 0
+      done
+      compiler_confirms "__has_include(<$1>)"
+      ;;
+    *) command -v "$1" >/dev/null ;;
+  esac
+}
+
+# Prints those of the named packages whose header or program is not found, on one line. The build
+# works without ccache and mimalloc.
+undetected_packages() {
+  local package undetected=()
   for package in "$@"; do
-    sign=${sign_of[$package]:-}
-    if [[ -z $sign ]]; then
-      unknown+=("$package")
-    elif ! has_sign "$sign"; then
-      missing+=("$sign (in Debian: $package)")
-    fi
+    if [[ -z ${sign_of[$package]:-} ]]; then
+      [[ $package == @(ccache|libmimalloc-dev) || -z $(missing_packages "$package") ]]
+    else
+      has_sign "${sign_of[$package]}"
+    fi || undetected+=("$package")
   done
-  if ((${#missing[@]} > 0)); then
-    echo "These are missing, and this system has no apt; install them by its own means:"
-    printf '  %s\n' "${missing[@]}"
-  fi
-  ((${#unknown[@]} == 0)) || echo "Needed, and not checked without apt: ${unknown[*]}"
+  echo "${undetected[*]}"
+}
+
+# Describes what the system lacks to build cairn. Prints nothing if it has everything.
+missing_build_requirements() {
+  undetected_packages "${build_packages[@]}" |
+    sed 's/ /, /g; s/g++/& 12 or newer/; s/cmake/& 3.25 or newer/; s/.$/& (as Debian names them)/'
+}
+
+# For packages that can't be installed. This is no error: tests skip what lacks its tool, and CMake may
+# find a library where the compiler alone does not.
+name_missing_packages() {
+  local missing
+  missing=$(undetected_packages "$@")
+  [[ -z $missing ]] || echo "Continuing without these packages (as Debian names them): $missing" >&2
 }
 
 # Updates apt's package lists, at most once in a script. A failure is not an error, because only one
@@ -106,12 +148,29 @@ planned_packages() {
     awk '$1 == "Inst" && $3 !~ /^\[/ { print $2 }'
 }
 
-# Installs the named packages, unless their dependencies include a service.
+# Installs the named packages, unless their dependencies include a service. With $optional set, it
+# leaves out those that can't be had.
 install_packages() {
-  local package as_root output by_hand packages=("$@")
+  local package as_root output by_hand missing packages=()
+  if ! apt_can_install; then
+    missing=$(undetected_packages "$@")
+    [[ -z $missing || -n ${optional:-} ]] ||
+      fail "packages are missing, and installing them needs root and a system as new as Debian 12." \
+        "Run as root: apt-get update && apt-get install --no-install-recommends $missing"
+    name_missing_packages "$@"
+    return 0
+  fi
   update_package_lists
+  for package in "$@"; do
+    if [[ -n ${optional:-} ]] && has_package_lists && [[ -z $(apt-cache show "$package" 2>/dev/null) ]]; then
+      name_missing_packages "$package"
+    else
+      packages+=("$package")
+    fi
+  done
+  ((${#packages[@]} > 0)) || return 0
   # Chromium depends on a session bus. apt's default brings systemd, while dbus-x11 has no unit.
-  [[ $(planned_packages "$@") != *dbus-user-session* ]] || packages+=(dbus-x11)
+  [[ $(planned_packages "${packages[@]}") != *dbus-user-session* ]] || packages+=(dbus-x11)
   by_hand="apt-get update && apt-get install --no-install-recommends ${packages[*]}"
   as_root=$(root_command) ||
     fail "packages are missing and only root can install them. Run as root: $by_hand"
@@ -121,8 +180,14 @@ install_packages() {
         "To install it yourself, run as root: $by_hand"
   done
   echo "Installing Debian packages: ${packages[*]}"
-  if ! output=$($as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq \
+  if ! output=$($as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-remove \
     --no-install-recommends "${packages[@]}" </dev/null 2>&1); then
+    case $output in
+      *"dpkg --configure -a"*)
+        fail "an earlier installation was interrupted. Run \`dpkg --configure -a\` as root, and run this again." ;;
+      *"enough free space"* | *"No space left"*)
+        fail "the disk is too full for these packages. Free some space in /usr and /var, and run this again." ;;
+    esac
     tail -n 15 <<<"$output" >&2
     fail "the packages above could not be installed (is there a network?). Run as root: $by_hand"
   fi
@@ -208,11 +273,7 @@ provide_unpacked() {
 
 # Provides those of the named Debian packages that are missing: unpacks the ones in binaries_of, and
 # installs the others. Prints nothing if none is missing.
-ensure_packages() {
-  if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
-    name_missing_packages "$@" >&2
-    return 0
-  fi
+ensure_debian_packages() {
   local package needed=()
   for package in $(missing_packages "$@"); do
     if [[ -n ${binaries_of[$package]+yes} ]]; then

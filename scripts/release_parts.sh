@@ -68,7 +68,7 @@ for file in tests/acceptance/*.py; do
   command="scripts/acceptance.sh $name"
   case $name in
     container | manual) files+=(docs/use .dockerignore) ;;
-    debian) files=(.) command="require_committed; $command" ;;
+    debian | private | newest) files=(.) command="require_committed; $command" ;;
   esac
   part "acceptance-$name" "$command" "${files[@]}"
 done

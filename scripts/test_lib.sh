@@ -8,7 +8,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 build_targets() {
   (($# > 2)) || return 0
   printf '\n== Building the tests in %s\n' "$2"
-  (configure "$1" "$2") && ninja -C "$2" -j "$(nproc)" -k 0 "${@:3}"
+  (configure "$1" "$2") && cmake --build "$2" --target "${@:3}" -- -k 0
 }
 
 # prepare_tests LABEL...: installs and builds what the jobs with these labels need. Exits if cairn
@@ -27,12 +27,14 @@ prepare_tests() {
       *) fail "the test schedule has no label $label." ;;
     esac
   done
-  mapfile -t packages < <(printf '%s\n' "${build_packages[@]}" "${packages[@]}" | sort -u)
-  ensure_packages "${packages[@]}"
+  mapfile -t packages < <(printf '%s\n' "${packages[@]}" | sort -u)
+  ensure_packages "${build_packages[@]}"
+  ensure_optional_packages "${packages[@]}"
   scripts/build.sh || exit
   build_targets release build "${release[@]}" || code=1
   build_targets asan build/asan "${asan[@]}" || code=1
   build_targets tsan build/tsan "${tsan[@]}" || code=1
+  ((code == 0)) || fail_if_disk_full
   return "$code"
 }
 

@@ -1,4 +1,4 @@
-"""ensure_packages of scripts/packages_lib.sh installs no service. apt and sudo are mocks."""
+"""ensure_packages of scripts/lib.sh installs no service. apt and sudo are mocks."""
 
 import os
 import pathlib
@@ -12,7 +12,7 @@ SCRIPTS = pathlib.Path(__file__).resolve().parents[2] / "scripts"
 MOCKS = r"""
 id() { echo 1000; }
 sudo() { while [[ $1 == -n || $1 == env || $1 == *=* ]]; do shift; done; is_root=yes "$@"; }
-dpkg-query() { grep -qx "${!#}" "$HOME/installed" && echo ii; }
+dpkg-query() { for name in "${@:4}"; do grep -qx "$name" ~/installed && echo ii || return; done; }
 apt-get() {
   local names
   names=$(printf '%s\n' "${@:2}" | sed /^-/d)
@@ -26,6 +26,7 @@ apt-get() {
   esac
 }
 set -euo pipefail
+CAIRN_TOOLCHAIN=system
 source scripts/lib.sh
 """
 CONTROL = """Package: prometheus

@@ -53,10 +53,9 @@ def program_of(commit):
     subprocess.run(["tar", "-x", "-C", source], input=sources, check=True)
     # As in scripts/lib.sh: compiled files are shared with checkouts in other folders.
     environment = {**os.environ, "CCACHE_BASEDIR": str(source), "CCACHE_NOHASHDIR": "1"}
-    jobs = str(len(os.sched_getaffinity(0)))
     with log.open("wb") as output:
         for words in (["--preset", "release"],
-                      ["--build", "--preset", "release", "--target", "cairn", "--parallel", jobs]):
+                      ["--build", "--preset", "release", "--target", "cairn"]):
             done = subprocess.run(["cmake", *words], cwd=source, env=environment, stdout=output,
                                   stderr=subprocess.STDOUT, check=False)
             if done.returncode != 0:
