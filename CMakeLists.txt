@@ -41,50 +41,11 @@ endif()
 set(CMAKE_UNITY_BUILD_BATCH_SIZE ${unit_size} CACHE STRING "Sources in one unit; 0 for a whole library")
 
 find_package(Threads REQUIRED)
-find_package(OpenSSL REQUIRED)
-find_package(Protobuf REQUIRED)
-find_package(fmt REQUIRED)
-find_package(spdlog REQUIRED)
-find_package(CLI11 REQUIRED)
-find_package(tomlplusplus REQUIRED)
-find_package(nlohmann_json REQUIRED)
-find_package(Boost 1.74 CONFIG REQUIRED)  # headers only: Asio and Beast
-find_package(GTest REQUIRED)
-find_package(PkgConfig REQUIRED)
-# Libraries are shared, so that the distribution's security updates arrive without a new build.
-pkg_check_modules(ZMQ REQUIRED IMPORTED_TARGET libzmq)
-pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
-pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
-pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
-pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
-if(Protobuf_VERSION VERSION_GREATER_EQUAL 4)  # It needs Abseil, which CMake's module leaves out.
-  pkg_check_modules(PROTOBUF_ABSEIL REQUIRED IMPORTED_TARGET protobuf)
-  target_link_libraries(protobuf::libprotobuf INTERFACE PkgConfig::PROTOBUF_ABSEIL)
-endif()
-find_path(CPPZMQ_INCLUDE_DIR zmq.hpp REQUIRED)
-target_include_directories(PkgConfig::ZMQ INTERFACE ${CPPZMQ_INCLUDE_DIR})
-
-# The exception is RocksDB: only in its archive can the linker replace its slow CRC-32C
-# (storage/files/checksum.h). Where that does not link, the shared library serves. It also serves the
-# sanitizers, which tell library code from ours by its file.
-find_path(ROCKSDB_INCLUDE_DIR rocksdb/db.h REQUIRED)
-find_library(ROCKSDB_LIBRARY rocksdb REQUIRED)
-cmake_path(GET ROCKSDB_LIBRARY PARENT_PATH rocksdb_directory)
-# An archive in another directory may be of another version than the headers.
-find_library(ROCKSDB_ARCHIVE librocksdb.a PATHS ${rocksdb_directory} NO_DEFAULT_PATH)
-set(rocksdb_static ${ROCKSDB_ARCHIVE} snappy z bz2 lz4 zstd Threads::Threads)
 set(crc32c _ZN7rocksdb6crc32c6ExtendEjPKcm)
-if(ROCKSDB_ARCHIVE AND NOT CAIRN_SANITIZE)
-  include(CheckCXXSourceCompiles)
-  set(CMAKE_REQUIRED_INCLUDES ${ROCKSDB_INCLUDE_DIR})
-  set(CMAKE_REQUIRED_LIBRARIES ${rocksdb_static})
-  set(CMAKE_REQUIRED_LINK_OPTIONS -Wl,--require-defined=${crc32c})
-  check_cxx_source_compiles("#include <rocksdb/db.h>
-                             int main() { return rocksdb::DestroyDB({}, {}).ok(); }"
-                            CAIRN_WRAP_CRC32C)
-  unset(CMAKE_REQUIRED_INCLUDES)
-  unset(CMAKE_REQUIRED_LIBRARIES)
-  unset(CMAKE_REQUIRED_LINK_OPTIONS)
+if(CAIRN_STATIC)  # set by scripts/package.sh --static
+  include(scripts/cmake/static_libraries.cmake)
+else()
+  include(scripts/cmake/libraries.cmake)
 endif()
 add_library(cairn_rocksdb INTERFACE)
 target_include_directories(cairn_rocksdb SYSTEM INTERFACE ${ROCKSDB_INCLUDE_DIR})
@@ -180,6 +141,7 @@ cairn_library(cli FOLDERS src/cli USES cairn_server cairn_offline cairn_load CLI
 add_executable(cairn src/cli/main.cc)
 target_link_libraries(cairn PRIVATE cairn_cli)
 target_compile_options(cairn PRIVATE ${cold})
+target_compile_definitions(cairn PRIVATE $<$<BOOL:${CAIRN_STATIC}>:CAIRN_STATIC>)
 set_target_properties(cairn PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}
                       INSTALL_RPATH_USE_LINK_PATH ON)
 add_custom_target(cairn_release
@@ -194,7 +156,6 @@ set_source_files_properties(${PROJECT_BINARY_DIR}/release.cc PROPERTIES
 # per-thread cache. RocksDB and ZeroMQ also free memory on other threads than the one that allocated it.
 # mimalloc 3.0 (Debian 13) is left out: with it, a node that serves values of 1 MiB grows to 1 GiB
 # instead of 50 MiB (process.GreedyMemory).
-find_package(mimalloc QUIET)
 if(mimalloc_FOUND AND NOT CAIRN_SANITIZE AND mimalloc_VERSION VERSION_LESS 3)
   target_link_libraries(cairn PRIVATE mimalloc)
   target_compile_definitions(cairn PRIVATE CAIRN_MIMALLOC)

@@ -93,7 +93,7 @@ PACKAGES = (
     ("Protobuf", re.compile(r"google/protobuf/|.*\.pb\.h$"), ("src/codec", "src/net", "src/door/etcd"), None),
     ("libsodium", re.compile(r"sodium\.h"), ("src/keys", "src/chain", "src/net/wire/curve.cc"), None),
     ("OpenSSL", re.compile(r"openssl/"), ("src/chain/sha256.cc", "src/keys/authority.cc", "src/net/http/tls.cc",
-                                          "src/text/text.cc"), None),
+                                          "src/text/text.cc", "src/cli/main.cc"), None),
     ("Boost", re.compile(r"boost/"), ("src/net/http/loop.cc", "src/net/http/http1.cc"), None),
     ("nghttp2", re.compile(r"nghttp2/"), ("src/net/http/http2.cc",), None),
     ("toml++", re.compile(r"toml(\+\+|plusplus)?[/.]"), ("src/config",), None),

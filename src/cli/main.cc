@@ -5,6 +5,10 @@
 #ifdef CAIRN_MIMALLOC
 #include <mimalloc.h>
 #endif
+#ifdef CAIRN_STATIC
+#include <nss.h>
+#include <openssl/crypto.h>
+#endif
 
 #include <CLI/CLI.hpp>
 #include <atomic>
@@ -42,6 +46,17 @@
 #include "system/descriptors.h"
 
 namespace {
+
+/// Keeps the static binary from loading the modules that the host's nsswitch.conf and openssl.cnf
+/// name. They are built for the host's glibc and OpenSSL, and can crash with any other.
+void IgnoreHostModules() {
+#ifdef CAIRN_STATIC
+  __nss_configure_lookup("hosts", "files dns");
+  __nss_configure_lookup("passwd", "files");
+  __nss_configure_lookup("group", "files");
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
+#endif
+}
 
 /// Keeps freed memory for a while. Each block takes some megabytes for a moment. By default the
 /// allocator returns them to the system within milliseconds, and getting them again costs more
@@ -202,6 +217,7 @@ int CheckNeeds(const std::vector<std::string>& words) {
 int main(int argc, char** argv) {
   cairn::system::HoldStandardDescriptors();
   ReportLackOfMemory();
+  IgnoreHostModules();
   cairn::keys::InitSodium();
   CLI::App app{
       "A replicated key-value store that survives crashes and can prove that it kept your data"};
