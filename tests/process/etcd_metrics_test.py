@@ -9,7 +9,7 @@ import urllib.request
 
 from case import ProcessTest, steady_leader
 from cluster import PATIENCE, wait_until
-from manual_test import page, section
+from manual_test import listed_series
 
 PUT = 'grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"'
 
@@ -82,9 +82,8 @@ class EtcdMetricsWithOneLeader(_EtcdMetricsCase):
         self.assertLess(0, now["etcd_mvcc_db_total_size_in_bytes"])
         self.assertLess(now["etcd_mvcc_db_total_size_in_bytes"],
                         now["etcd_server_quota_backend_bytes"])
-        manual = section(page("reference/metrics.md"), "etcd's dashboard and alerts")
         self.assertCountEqual(
-            re.findall(r"(?m)^\| `(\w+)` \| (gauge|counter|histogram) \|", manual),
+            listed_series("etcd's dashboard and alerts"),
             re.findall(r"# TYPE (?!cairn_|process_cpu|process_resident)(\w+) (\w+)",
                        self.text(node)))
 

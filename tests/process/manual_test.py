@@ -26,6 +26,14 @@ def section(text, heading):
     return text.split(f"\n## {heading}\n")[1].split("\n## ")[0]
 
 
+def listed_series(heading):
+    """Returns the name and type of each series in that section of the page on metrics."""
+    text = section(page("reference/metrics.md"), heading)
+    return [(name, kind)
+            for kind, names in re.findall(r"\| (gauge|counter|histogram) \| (.*)", text)
+            for name in re.findall(r"`(\w+)`", names)]
+
+
 def anchors(path):
     headings = re.findall(r"(?m)^#+ (.*)", path.read_text("utf-8"))
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
@@ -106,9 +114,8 @@ class Manual(ProcessTest):
         url = f"http://127.0.0.1:{cluster.http_port(1)}/metrics"
         with urllib.request.urlopen(url, timeout=PATIENCE) as reply:
             served = re.findall(r"# TYPE (\w+) (\w+)", reply.read().decode())
-        row = re.compile(r"(?m)^\| `(\w+)` \| (\w+) \|")
+        self.assertCountEqual(listed_series("Metrics"), served)
         text = page("reference/metrics.md")
-        self.assertCountEqual(row.findall(section(text, "Metrics")), served)
         rules = (ROOT / "data" / "monitoring" / "alerts.yaml").read_text("utf-8")
         alerts = re.findall(
             r"(?s)alert: (\w+).*?severity: (\w+).*?runbook_url: \S+/docs/(\S+)", rules)
