@@ -6,7 +6,7 @@ is not tested. The scripts install all else themselves. The steps:
   demo   scripts/demo.sh
   keys   scripts/demo.sh --keys
   data   a cluster is written on one system, then verified, read and written on the other, and then
-         on the first again; with merged tables, large values, and a log that a kill has left
+         on the first again; with large values, a prune, proofs and the log of a killed node
   test   .ci/run, which calls scripts/test.sh and then the other tests and checks
   package
          scripts/package.sh. A second bare root gets the package by apt, and an ordinary user types
@@ -19,31 +19,23 @@ packages: debootstrap git iproute2
 """
 
 import argparse
-import contextlib
-import json
 import pathlib
 import platform
-import random
 import shutil
-import subprocess
 import sys
-import tempfile
 import unittest
 
-from lib.roots import (ENVIRONMENT, REPOSITORY, Failure, Root, attempt, parse_with_root_options,
-                       run, run_isolated)
+from lib.data_move import move_data
+from lib.roots import REPOSITORY, Failure, Root, attempt, parse_with_root_options, run, run_isolated
 
 sys.path.append(str(REPOSITORY / "tests" / "process"))
 
-from ports import Ports  # noqa: E402
 from readme_test import type_session  # noqa: E402
 
 SYSTEMS = ("bookworm", "trixie")
 STEPS = ("demo", "keys", "data", "test", "package")
 SCRIPTS = {"demo": ["scripts/demo.sh"], "keys": ["scripts/demo.sh", "--keys"],
            "test": [".ci/run"]}
-# Each start and stop leaves a table, and RocksDB merges three or four.
-MOST_LIVES = 12
 
 
 def build(root):
@@ -109,107 +101,6 @@ def package_steps(root, packages, step):
         step(f"{bare.name}: apt purge cairn", bare.purge)
 
 
-class Travel:
-    """A cluster whose directories stay in /shared while the system around them changes."""
-
-    def __init__(self, shared, nodes):
-        self.folder = pathlib.Path(tempfile.mkdtemp(dir=shared))
-        self.inside = f"/shared/{self.folder.name}"
-        self.ids = range(1, nodes + 1)
-        self.environment = {**ENVIRONMENT, "CAIRN_CONFIG": f"{self.inside}/cluster.toml",
-                            "CAIRN_TIMEOUT": "30", "XDG_STATE_HOME": self.inside}
-        self.random = random.Random(nodes)
-        self.small = {}
-        self.large = {}
-        text = '[cluster]\nname = "travel"\n'
-        self.ports = Ports(2 * nodes)
-        for node, client, peer in zip(self.ids, self.ports[::2], self.ports[1::2]):
-            text += (f'[[node]]\nid = {node}\nhost = "127.0.0.1"\n'
-                     f"client_port = {client}\npeer_port = {peer}\n")
-        (self.folder / "cluster.toml").write_text(text)
-
-    def cairn(self, root, *words, given=b""):
-        return run(*root.command("build/cairn", *words), env=self.environment, input=given)
-
-    @contextlib.contextmanager
-    def running(self, root, end):
-        with open(self.folder / "log", "ab") as log:
-            nodes = [subprocess.Popen(root.command("build/cairn", "server", node),
-                                      env=self.environment, stdin=subprocess.DEVNULL, stdout=log,
-                                      stderr=log) for node in self.ids]
-        try:
-            yield
-            if any(node.poll() is not None for node in nodes):
-                raise Failure("a node has ended")
-        except Failure as failure:
-            log = (self.folder / "log").read_text(errors="replace")[-3000:]
-            raise Failure(f"on {root.name}: {failure}\n{log}") from None
-        finally:
-            for node in nodes:
-                end(node)
-            for node in nodes:
-                node.wait()
-
-    def write(self, root):
-        small = {f"small/{self.random.randrange(5000)}": self.random.randbytes(50).hex()
-                 for _ in range(2000)}
-        lines = "".join(f"put {key} {value}\n" for key, value in small.items())
-        self.cairn(root, "batch", given=lines.encode())
-        self.small.update(small)
-        for size in (5000, 1 << 20):
-            key = f"large/{len(self.large)}"
-            self.large[key] = self.random.randbytes(size)
-            self.cairn(root, "put", key, "-", given=self.large[key])
-        self.cairn(root, "history", next(iter(small)))  # makes versions/
-
-    def read(self, root):
-        lines = self.cairn(root, "get", "small/", "--prefix", "--json").splitlines()
-        found = map(json.loads, lines)
-        if {entry["key"]: entry["value"] for entry in found} != self.small:
-            raise Failure("the small values are not those that were written")
-        for key, value in self.large.items():
-            if self.cairn(root, "get", key, "--raw") != value:
-                raise Failure(f"{key} is not what was written")
-
-    def tables(self):
-        return {table for name in ("ledger", "state")
-                for table in self.folder.glob(f"node*/{name}/*.sst")}
-
-    def stay(self, root):
-        """Reads and writes until every database has merged tables that this system has made."""
-        before = self.tables()
-        made = set()
-        for _ in range(MOST_LIVES):
-            with self.running(root, subprocess.Popen.terminate):
-                self.read(root)
-                self.write(root)
-            made |= self.tables() - before
-            if len({table.parent for table in made - self.tables()}) == 2 * len(self.ids):
-                break
-        else:
-            raise Failure(f"on {root.name}: not every database has merged tables")
-        with self.running(root, subprocess.Popen.kill):
-            self.write(root)
-
-    def verify(self, root):
-        for node in self.ids:
-            self.cairn(root, "verify", f"{self.inside}/node{node}")
-        # A node mends what it can't open, which would hide the failure.
-        if aside := list(self.folder.glob("node*/quarantine/*")):
-            raise Failure(f"a node has taken files for damaged: {aside}")
-
-
-def travel(home, abroad, nodes):
-    cluster = Travel(home.shared, nodes)
-    cluster.stay(home)
-    for root in (abroad, home):
-        cluster.verify(root)
-        cluster.stay(root)
-    cluster.verify(abroad)
-    cluster.ports.release()
-    shutil.rmtree(cluster.folder)
-
-
 def run_steps(roots, steps, packages):
     """The titles of what has failed."""
     failed = []
@@ -234,7 +125,8 @@ def run_steps(roots, steps, packages):
             for nodes in (1, 3):
                 for home, abroad in (roots, roots[::-1]):
                     step(f"data of {nodes} node(s) from {home.name} to {abroad.name} and back",
-                         travel, home, abroad, nodes)
+                         move_data, home.command("build/cairn"), abroad.command("build/cairn"),
+                         home.shared, "/shared", nodes)
     return failed
 
 
