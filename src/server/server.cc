@@ -33,6 +33,7 @@
 #include "start/restart.h"
 #include "start/start_up.h"
 #include "system/clock.h"
+#include "system/signal_name.h"
 #include "terminal/line_editor.h"
 #include "text/text.h"
 
@@ -73,8 +74,9 @@ class Signals {
       const auto number = static_cast<int>(info.ssi_signo);
       const std::string who = info.ssi_pid == 0 ? std::string("the kernel or a terminal")
                                                 : fmt::format("process {}", info.ssi_pid);
+      const std::string name = system::SignalName(number).value_or("");
       if (number == SIGTERM || number == SIGINT) {
-        spdlog::info("SIG{} came from {}", sigabbrev_np(number), who);
+        spdlog::info("{} came from {}", name, who);
         return true;
       }
       if (number == SIGHUP) {
@@ -82,11 +84,10 @@ class Signals {
         reload_ = true;
         continue;
       }
-      const char* name = sigabbrev_np(number);
       spdlog::warn(
           "signal {}{} came from {} and is ignored: this node keeps running (SIGTERM stops it; "
           "SIGHUP reloads keys and clients, and reopens the log)",
-          number, name == nullptr ? "" : fmt::format(" (SIG{})", name), who);
+          number, name.empty() ? "" : fmt::format(" ({})", name), who);
     }
     return false;
   }

@@ -4,6 +4,7 @@
 
 #include <dlfcn.h>
 #include <poll.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -44,7 +45,7 @@ extern "C" int poll(pollfd* fds, nfds_t nfds, int timeout) {
   static const auto kReal =
       reinterpret_cast<int (*)(pollfd*, nfds_t, int)>(dlsym(RTLD_NEXT, "poll"));
   const int ready = kReal(fds, nfds, timeout);
-  if (is_server && ready >= 0 && gettid() == getpid()) {
+  if (is_server && ready >= 0 && syscall(SYS_gettid) == getpid()) {
     StallIfDue();
   }
   return ready;

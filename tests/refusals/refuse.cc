@@ -184,10 +184,6 @@ dirent64* readdir64(DIR* directory) {
     static auto* const real = Real<int arguments>(#name); \
     return Refuses(kind, #name, path) ? -1 : real call;   \
   }
-CAIRN_PATH("look", stat, (const char* path, struct stat* facts), (path, facts))
-CAIRN_PATH("look", stat64, (const char* path, struct stat64* facts), (path, facts))
-CAIRN_PATH("look", lstat, (const char* path, struct stat* facts), (path, facts))
-CAIRN_PATH("look", lstat64, (const char* path, struct stat64* facts), (path, facts))
 CAIRN_PATH("look", statvfs, (const char* path, struct statvfs* facts), (path, facts))
 CAIRN_PATH("look", statvfs64, (const char* path, struct statvfs64* facts), (path, facts))
 CAIRN_PATH("change", unlink, (const char* path), (path))
@@ -203,8 +199,22 @@ CAIRN_PATH("write", truncate, (const char* path, off_t size), (path, size))
     static auto* const real = Real<result arguments>(#name); \
     return RefusesFile(kind, #name, file) ? -1 : real call;  \
   }
+#if __GLIBC_PREREQ(2, 33)
+CAIRN_PATH("look", stat, (const char* path, struct stat* facts), (path, facts))
+CAIRN_PATH("look", stat64, (const char* path, struct stat64* facts), (path, facts))
+CAIRN_PATH("look", lstat, (const char* path, struct stat* facts), (path, facts))
+CAIRN_PATH("look", lstat64, (const char* path, struct stat64* facts), (path, facts))
 CAIRN_FILE("look", int, fstat, (int file, struct stat* facts), (file, facts))
 CAIRN_FILE("look", int, fstat64, (int file, struct stat64* facts), (file, facts))
+#else  // Older headers turn these calls into others.
+CAIRN_PATH("look", __xstat, (int abi, const char* path, struct stat* facts), (abi, path, facts))
+CAIRN_PATH("look", __xstat64, (int abi, const char* path, struct stat64* facts), (abi, path, facts))
+CAIRN_PATH("look", __lxstat, (int abi, const char* path, struct stat* facts), (abi, path, facts))
+CAIRN_PATH("look", __lxstat64, (int abi, const char* path, struct stat64* facts),
+           (abi, path, facts))
+CAIRN_FILE("look", int, __fxstat, (int abi, int file, struct stat* facts), (abi, file, facts))
+CAIRN_FILE("look", int, __fxstat64, (int abi, int file, struct stat64* facts), (abi, file, facts))
+#endif
 CAIRN_FILE("read", ssize_t, read, (int file, void* to, size_t count), (file, to, count))
 CAIRN_FILE("read", ssize_t, pread, (int file, void* to, size_t count, off_t at),
            (file, to, count, at))

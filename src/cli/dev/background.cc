@@ -4,8 +4,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
+#include <filesystem>
 #include <utility>
 
 #include "storage/files/files.h"
@@ -23,10 +25,17 @@ void LeaveTheCaller(int kept) {
   for (const int standard : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
     ::dup2(nothing, standard);
   }
-  for (int other = STDERR_FILENO + 1; other < kept; ++other) {
-    ::close(other);
+  // glibc has closefrom only from version 2.34.
+  int highest = kept;
+  std::error_code ignored;
+  for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd", ignored)) {
+    highest = std::max(highest, std::stoi(entry.path().filename().string()));
   }
-  ::closefrom(kept + 1);
+  for (int other = STDERR_FILENO + 1; other <= highest; ++other) {
+    if (other != kept) {
+      ::close(other);
+    }
+  }
 }
 
 }  // namespace

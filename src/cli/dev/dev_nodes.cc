@@ -19,6 +19,7 @@
 #include <utility>
 
 #include "server/server.h"
+#include "system/signal_name.h"
 
 namespace cairn::cli {
 namespace {
@@ -42,8 +43,9 @@ constexpr std::chrono::seconds kTimeToDie{1};
 }
 
 std::string DescribeEnd(int status) {
-  return WIFSIGNALED(status) ? "was ended by SIG" + std::string(sigabbrev_np(WTERMSIG(status)))
-                             : "ended with exit code " + std::to_string(WEXITSTATUS(status));
+  return WIFSIGNALED(status)
+             ? "was ended by " + system::SignalName(WTERMSIG(status)).value_or("a real-time signal")
+             : "ended with exit code " + std::to_string(WEXITSTATUS(status));
 }
 
 /// The file of the ledger that holds most of its blocks.
