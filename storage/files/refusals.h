@@ -12,6 +12,7 @@
 
 #include "rocksdb/env.h"
 #include "rocksdb/file_system.h"
+#include "rocksdb/version.h"
 
 namespace cairn::storage {
 
@@ -73,6 +74,14 @@ class WatchedFiles final : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus LinkFile(const std::string& from, const std::string& to,
                              const rocksdb::IOOptions& options,
                              rocksdb::IODebugContext* context) override;
+#if ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= 1108
+  /// Syncs through ReopenWritableFile. FileSystemWrapper would forward the call unwatched.
+  rocksdb::IOStatus SyncFile(const std::string& path, const rocksdb::FileOptions& file_options,
+                             const rocksdb::IOOptions& options, bool use_fsync,
+                             rocksdb::IODebugContext* context) override {
+    return FileSystem::SyncFile(path, file_options, options, use_fsync, context);
+  }
+#endif
   rocksdb::IOStatus NewDirectory(const std::string& path, const rocksdb::IOOptions& options,
                                  std::unique_ptr<rocksdb::FSDirectory>* result,
                                  rocksdb::IODebugContext* context) override;
