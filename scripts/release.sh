@@ -11,6 +11,7 @@ set -euo pipefail
 # shellcheck source-path=SCRIPTDIR source=test_lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/test_lib.sh"
 cd "$cairn_root"
+export CAIRN_FAIL_ON_SKIP=1
 
 records=build/release-checks
 parts=()

@@ -4,8 +4,10 @@
     scripts/test_report.py RESULTS.xml...
 
 ctest itself counts only jobs, and one job may run hundreds of test cases or seeds.
+With CAIRN_FAIL_ON_SKIP=1, as in CI, a skipped test fails the run.
 """
 
+import os
 import re
 import sys
 from collections import Counter, defaultdict
@@ -13,6 +15,8 @@ from xml.etree import ElementTree
 
 GROUPS = {"unit": "unit tests", "sim": "simulator seeds", "process": "process tests",
           "check": "other checks", "asan": "under ASan", "tsan": "under TSan"}
+# These groups repeat the unit tests, and skip only what can't work under a sanitizer.
+SANITIZERS = ("asan", "tsan")
 EXCERPT_LINES = 12
 
 
@@ -52,6 +56,12 @@ def failure_lines(output: str) -> list[str]:
     return lines
 
 
+def skip_reasons(output: str) -> list[str]:
+    unittest = re.findall(r"(?m)skipped ['\"](.{0,150}).*['\"]$", output)
+    gtest = re.findall(r"(?m)^\S.*: Skipped\n(.{1,150})", output)
+    return sorted({*unittest, *gtest})
+
+
 def describe(counts: Counter[str]) -> str:
     return ", ".join(f"{counts[outcome]} {outcome}" for outcome in ("passed", "failed", "skipped"))
 
@@ -63,10 +73,11 @@ def main(paths: list[str]) -> int:
     for job in (job for path in paths for job in ElementTree.parse(path).iter("testcase")):
         name, output = job.attrib["name"], job.findtext("system-out", "")
         counts = count_cases(output, job.get("status") == "run")
+        if job.find("skipped[@message='SKIP_RETURN_CODE=77']") is not None:
+            counts = Counter(skipped=1)
         groups[name.split(".")[0]] += counts
         if counts["skipped"]:
-            reasons = set(re.findall(r"(?m)skipped ['\"](.{0,150}).*['\"]$", output))
-            print(f"Skipped in {name}: {'; '.join(sorted(reasons)) or counts['skipped']}")
+            print(f"Skipped in {name}: {'; '.join(skip_reasons(output)) or counts['skipped']}")
         if counts["failed"]:
             failures.append((name, output))
     if failures:
@@ -78,6 +89,11 @@ def main(paths: list[str]) -> int:
         if group in groups:
             print(f"{title:16} {describe(groups[group])}")
     print(f"Total: {describe(sum(groups.values(), Counter()))}")
+    if os.environ.get("CAIRN_FAIL_ON_SKIP") == "1" and any(
+            counts["skipped"] for group, counts in groups.items() if group not in SANITIZERS):
+        print("FAILED: this run must skip no test (CAIRN_FAIL_ON_SKIP=1). "
+              "Provide what the skipped tests above need, and run it again.")
+        return 1
     return 1 if failures or not groups else 0
 
 

@@ -16,10 +16,16 @@ foreach(row ${rows})
   list(APPEND listed ${CMAKE_MATCH_1})
 endforeach()
 
-# schedule(NAME LABELS COMMAND word... [PROPERTIES name value...]): registers one job. A shard has
-# the name NAME/SHARD, and takes the row NAME of schedule.txt.
+# schedule(NAME LABELS [NEEDS tool...] COMMAND word... [PROPERTIES name value...]): registers one job,
+# which is skipped if a tool is missing. A shard has the name NAME/SHARD, and takes the row NAME of
+# schedule.txt.
 function(schedule name labels)
-  cmake_parse_arguments(PARSE_ARGV 2 job "" "" "COMMAND;PROPERTIES")
+  cmake_parse_arguments(PARSE_ARGV 2 job "" "" "NEEDS;COMMAND;PROPERTIES")
+  foreach(tool ${job_NEEDS})
+    list(PREPEND job_COMMAND sh -c [[command -v "$0" >/dev/null && exec "$@"
+                                     echo "skipped '$0 is not installed'" && exit 77]] ${tool})
+    list(APPEND job_PROPERTIES SKIP_RETURN_CODE 77)
+  endforeach()
   string(REGEX REPLACE "/.*" "" row ${name})
   set_property(DIRECTORY APPEND PROPERTY scheduled ${row})
   if(label_${row} AND labels STREQUAL "full")
@@ -106,13 +112,15 @@ foreach(file ${process_tests})
   endforeach()
 endforeach()
 
-schedule(check.format lint
+schedule(check.format lint NEEDS clang-format-19
          COMMAND find src storage tests -regex [[.*\.\(h\|cc\)]] -exec clang-format-19 --dry-run -Werror {} +)
 schedule(check.structure lint COMMAND scripts/tidy.py)
 schedule(check.structure-self-test lint COMMAND scripts/tidy.py --self-test)
-schedule(check.lint lint COMMAND scripts/lint.py)
-schedule(check.lint-self-test lint COMMAND scripts/lint.py --self-test)
-schedule(check.clang-tidy clang-tidy COMMAND scripts/clang_tidy.py ${PROJECT_BINARY_DIR} ${cores}
+set(lint_tools git flake8 shellcheck eslint mypy)
+schedule(check.lint lint NEEDS ${lint_tools} COMMAND scripts/lint.py)
+schedule(check.lint-self-test lint NEEDS ${lint_tools} COMMAND scripts/lint.py --self-test)
+schedule(check.clang-tidy clang-tidy NEEDS clang-tidy-22
+         COMMAND scripts/clang_tidy.py ${PROJECT_BINARY_DIR} ${cores}
          PROPERTIES PROCESSORS ${cores} TIMEOUT 1800)
 # ctest first starts the jobs on which others depend. Later, clang-tidy would never find its processors free.
 set_property(TEST check.situations APPEND PROPERTY DEPENDS check.clang-tidy)

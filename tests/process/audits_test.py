@@ -15,6 +15,7 @@ import audits  # noqa: E402
 from case import ProcessTest  # noqa: E402
 from cluster import PATIENCE, PROGRAM, clean_environment, run_cairn  # noqa: E402
 from manual_test import page, section  # noqa: E402
+from tools import require  # noqa: E402
 from verifiers import ROOT, python_results, python_verifier  # noqa: E402
 
 
@@ -50,7 +51,7 @@ class AuditorsDemands(ProcessTest):
         self.check(python_results(self.commands, **self.options))
 
     def test_javascript_gives_each_verdict(self):
-        output = subprocess.check_output(["node", ROOT / "tests/proofs/run_demands.mjs"],
+        output = subprocess.check_output([require("node"), ROOT / "tests/proofs/run_demands.mjs"],
                                          input=json.dumps(self.commands).encode(), **self.options)
         self.check(json.loads(output), not_found=6)
 

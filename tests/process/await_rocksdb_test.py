@@ -1,9 +1,7 @@
 """Node.await_rocksdb waits for the background work of a running node."""
 
-import durability_test
 from case import ProcessTest, at_cluster_version
-
-setUpModule = durability_test.setUpModule
+from tools import require_permitted
 
 
 class AwaitRocksDb(ProcessTest):
@@ -18,7 +16,8 @@ class AwaitRocksDb(ProcessTest):
             node.stop()
         # Slow deletions expose a wait that ends early. A correct wait passes at any speed.
         node.start(wrap=[
-            "strace", "-D", "-f", "--seccomp-bpf", "-o", cluster.directory / "strace",
+            *require_permitted("strace", "-D"), "-f", "--seccomp-bpf",
+            "-o", cluster.directory / "strace",
             "-e", "trace=/^unlink", "-e", "inject=/^unlink:delay_enter=500000",
             *(f"--trace-path={table}" for table in inputs)])
         node.says("listens on")

@@ -65,13 +65,12 @@ class PeerPortBounds(ProcessTest):
     def test_a_node_that_runs_out_of_memory_reports_it(self):
         cluster = self.make_cluster(1).form()
         node = cluster[1]
-        if "mimalloc" not in pathlib.Path(f"/proc/{node.process.pid}/maps").read_text("utf-8"):
-            self.skipTest("the C++ library reports std::bad_alloc itself")
+        maps = pathlib.Path(f"/proc/{node.process.pid}/maps").read_text("utf-8")
         resource.prlimit(node.process.pid, resource.RLIMIT_CORE, (0, 0))
         resource.prlimit(node.process.pid, resource.RLIMIT_AS, (address_space(node),) * 2)
         cluster.start_client("bench", "--op", "put", "--value-size", str(MIB), "--clients", "64",
                              "--seconds", str(PATIENCE))
-        node.says("cairn: out of memory")
+        node.says("cairn: out of memory" if "mimalloc" in maps else "bad_alloc|(?i:out of memory)")
 
 
 class ClientShares(WithTokens, ProcessTest):

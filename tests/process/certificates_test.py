@@ -13,6 +13,7 @@ import subprocess
 
 from case import ProcessTest
 from cluster import PATIENCE, die_with_the_tests, wait_until
+from tools import require
 
 NEW_KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
 # Only `openssl ca` takes any times.
@@ -52,7 +53,8 @@ class Certificates(ProcessTest):
         self.cluster.config.write_text(self.cluster.config.read_text().replace(old, new))
 
     def openssl(self, *words):
-        subprocess.run(["openssl", *words], cwd=self.certs, check=True, capture_output=True)
+        subprocess.run([require("openssl"), *words], cwd=self.certs, check=True,
+                       capture_output=True)
 
     def make(self, file, subject, by="ca", *more):
         """A certificate from elsewhere. `by` None: it signs itself."""
@@ -122,7 +124,7 @@ class Certificates(ProcessTest):
 
     def etcdctl(self, who, *words):
         process = subprocess.Popen(
-            ["etcdctl", "--endpoints", f"https://localhost:{self.etcd}",
+            [require("etcdctl"), "--endpoints", f"https://localhost:{self.etcd}",
              "--cacert", self.certs / "ca.pem",
              "--cert", self.certs / f"{who}.pem", "--key", self.certs / f"{who}.key", *words],
             env={**os.environ, "ETCDCTL_API": "3"},

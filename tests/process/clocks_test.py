@@ -1,5 +1,6 @@
 """Wrong clocks: one of them does not move the time of blocks, and no restore is refused for it."""
 
+import os
 import pathlib
 import time
 import unittest
@@ -12,6 +13,15 @@ SAMPLES = pathlib.Path(__file__).parent / "operations"
 DAY = 86_400
 
 
+def libfaketime():
+    """Searches the library folders beside each folder of PATH."""
+    for folder in os.get_exec_path():
+        for pattern in ("lib*/faketime", "lib/*-linux-*/faketime", "lib*"):
+            for library in pathlib.Path(folder).parent.glob(f"{pattern}/libfaketimeMT.so.1"):
+                return library
+    raise unittest.SkipTest("libfaketime is not installed")
+
+
 def skew_of(cluster, node_id):
     url = f"http://127.0.0.1:{cluster.http_port(node_id)}/metrics"
     with urllib.request.urlopen(url, timeout=PATIENCE) as reply:
@@ -21,10 +31,7 @@ def skew_of(cluster, node_id):
 
 class WrongClocks(ProcessTest):
     def test_a_leader_whose_clock_is_a_year_ahead_is_reported_and_moves_no_block(self):
-        library = next(pathlib.Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
-        if library is None:
-            raise unittest.SkipTest("libfaketime is not installed")
-        ahead = ("env", f"LD_PRELOAD={library}", "FAKETIME=+365d", "DONT_FAKE_MONOTONIC=1")
+        ahead = ("env", f"LD_PRELOAD={libfaketime()}", "FAKETIME=+365d", "DONT_FAKE_MONOTONIC=1")
         cluster = self.make_cluster(3, http=True)
         cluster.form(lambda node: ahead if node.id == 3 else ())
         cluster.lead(3)

@@ -10,6 +10,7 @@ import tempfile
 
 from case import ProcessTest
 from cluster import COMMAND_TIMEOUT, PATIENCE, PROGRAM, clean_environment, run_cairn, wait_until
+from tools import require
 
 GUIDE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "use" / "recovery-tests.md"
 
@@ -83,6 +84,7 @@ class CrashtestGuide(_CrashtestCase):
 
 class CrashtestPoints(_CrashtestCase):
     def test_an_http_client_gets_an_error_on_both_sides_of_the_commit(self):
+        require("curl")
         self.crashtest(0, "--", "sh", "-c", """
             curl -f "$CAIRN_HTTP_URL/put?key=k" -d v && reply=ok || reply=error
             value=$(cairn get k); echo "$reply $? $value" >>seen""")

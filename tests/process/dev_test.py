@@ -14,6 +14,7 @@ import urllib.request
 from case import ProcessTest
 from cluster import PATIENCE, PROGRAM, clean_environment, die_with_the_tests, run_cairn, wait_until
 from ports import Ports
+from tools import require
 
 MARK = "# Written by `cairn dev`.\n"
 
@@ -141,7 +142,7 @@ class DevByCommand(ProcessTest):
         self.assertIn("already runs", self.cairn("dev", name, "--background", code=2).err)
         self.cairn("put", "color", "green")
         endpoint = f"127.0.0.1:{node['etcd_port']}"
-        etcd = subprocess.run(["etcdctl", "--endpoints", endpoint, "get", "color"],
+        etcd = subprocess.run([require("etcdctl"), "--endpoints", endpoint, "get", "color"],
                               capture_output=True, timeout=PATIENCE, check=True)
         self.assertEqual(etcd.stdout, b"color\ngreen\n")
 

@@ -1,7 +1,6 @@
 """Durable before any reply (R6), proved from outside with strace."""
 
 import re
-import shutil
 import time
 import unittest
 
@@ -10,11 +9,6 @@ from case import ProcessTest
 from load import Shell, Writer, unique_puts
 
 MICROSECONDS = 1_000_000
-
-
-def setUpModule():
-    if shutil.which("strace") is None:
-        raise unittest.SkipTest("strace is not installed; scripts/test.sh installs it")
 
 
 def traced(directory, *more):

@@ -7,6 +7,7 @@ import os
 import subprocess
 
 from case import SharedClusterTest
+from tools import require
 
 
 def base64_of(text):
@@ -84,7 +85,8 @@ class EtcdDoor(SharedClusterTest):
 
     def ctl(self, *words, stdin=None, node=2):
         """What etcdctl prints, which speaks gRPC."""
-        done = subprocess.run(["etcdctl", "--endpoints", f"127.0.0.1:{self.cluster.etcd_port(node)}", *words],
+        done = subprocess.run([require("etcdctl"), "--endpoints",
+                               f"127.0.0.1:{self.cluster.etcd_port(node)}", *words],
                               env={**os.environ, "ETCDCTL_API": "3"}, input=stdin, capture_output=True, text=True, timeout=60,
                               check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
@@ -103,7 +105,8 @@ class EtcdDoor(SharedClusterTest):
         leader = self.cluster.leader()
         other = leader % self.cluster.size + 1
         watcher = self.cluster.adopt(subprocess.Popen(
-            ["etcdctl", "--endpoints", f"127.0.0.1:{self.cluster.etcd_port(other)}", "watch", "--rev=1", "watched/ctl"],
+            [require("etcdctl"), "--endpoints", f"127.0.0.1:{self.cluster.etcd_port(other)}",
+             "watch", "--rev=1", "watched/ctl"],
             env={**os.environ, "ETCDCTL_API": "3"}, stdout=subprocess.PIPE, text=True))
         self.cluster.put("watched/ctl", "1")
         self.assertEqual([watcher.stdout.readline() for _ in range(3)], ["PUT\n", "watched/ctl\n", "1\n"])

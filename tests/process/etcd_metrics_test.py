@@ -10,6 +10,7 @@ import urllib.request
 from case import ProcessTest, steady_leader
 from cluster import PATIENCE, wait_until
 from manual_test import listed_series
+from tools import require
 
 PUT = 'grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"'
 
@@ -29,7 +30,7 @@ class _EtcdMetricsCase(ProcessTest):
 
     def ctl(self, node, *words):
         return subprocess.run(
-            ["etcdctl", "--endpoints", f"127.0.0.1:{self.cluster.etcd_port(node)}",
+            [require("etcdctl"), "--endpoints", f"127.0.0.1:{self.cluster.etcd_port(node)}",
              "--dial-timeout=60s", "--command-timeout=60s", *words],
             env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True, timeout=120,
             check=False)

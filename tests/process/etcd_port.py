@@ -7,6 +7,7 @@ import os
 import subprocess
 
 from cluster import PATIENCE
+from tools import require
 
 
 def b64(text):
@@ -32,7 +33,7 @@ class EtcdPort:
 
     def ctl(self, *words):
         return subprocess.run(
-            ["etcdctl", "--endpoints", f"127.0.0.1:{self.port}", "--dial-timeout=60s",
+            [require("etcdctl"), "--endpoints", f"127.0.0.1:{self.port}", "--dial-timeout=60s",
              "--command-timeout=60s", *words],
             env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True, timeout=120,
             check=False)

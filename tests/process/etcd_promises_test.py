@@ -12,6 +12,7 @@ import time
 
 from case import ProcessTest, SharedClusterTest
 from cluster import PATIENCE, PROGRAM, wait_until
+from tools import require
 
 MEGABYTE = 1_000_000
 
@@ -50,7 +51,7 @@ class EtcdClient:
 
     def ctl(self, *words, node=1):
         endpoint = f"127.0.0.1:{self.cluster.etcd_port(node)}"
-        return subprocess.run(["etcdctl", "--endpoints", endpoint, *words],
+        return subprocess.run([require("etcdctl"), "--endpoints", endpoint, *words],
                               env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True,
                               text=True, timeout=4 * PATIENCE, check=False)
 

@@ -8,6 +8,7 @@ import subprocess
 
 from case import ProcessTest
 from cluster import PATIENCE, wait_until
+from tools import require
 
 
 def encoded(text):
@@ -48,7 +49,7 @@ class EtcdServices(ProcessTest):
         quitter = self.begin("lock/lock", {"name": encoded("q"), "lease": self.lease(node)}, node)
         self.await_keys(3, node)
         cluster.adopt(subprocess.Popen(
-            ["etcdctl", "--endpoints", f"127.0.0.1:{cluster.etcd_port(node)}", "lock",
+            [require("etcdctl"), "--endpoints", f"127.0.0.1:{cluster.etcd_port(node)}", "lock",
              "--ttl", "120", "q", "--", "sh", "-c", f"echo etcdctl >> {order}"],
             env={**os.environ, "ETCDCTL_API": "3"}))
         self.await_keys(4, node)

@@ -7,6 +7,8 @@ import json
 import os
 import subprocess
 
+from tools import require
+
 
 def encoded(data):
     return base64.b64encode(data if isinstance(data, bytes) else data.encode()).decode()
@@ -42,7 +44,8 @@ def put(port, key, value, **options):
 def etcdctl(port, *words, program="etcdctl"):
     """Its standard output. Without a port, it works on files."""
     endpoint = [f"--endpoints=127.0.0.1:{port}"] if port else []
-    done = subprocess.run([program, *endpoint, *map(str, words)], capture_output=True, text=True,
+    done = subprocess.run([require(program), *endpoint, *map(str, words)],
+                          capture_output=True, text=True,
                           timeout=600, env={**os.environ, "ETCDCTL_API": "3"})
     assert done.returncode == 0, (words, done.stdout, done.stderr)
     return done.stdout

@@ -7,6 +7,7 @@ import subprocess
 
 from case import ProcessTest
 from cluster import PATIENCE
+from tools import require
 
 SETTINGS, GOAWAY = 4, 7
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, SETTINGS, 0, 0, 0, 0, 0])
@@ -36,7 +37,7 @@ class EtcdStreams(ProcessTest):
         cluster.form()
         cluster.put("key", "value")
         words = ["--endpoints", f"127.0.0.1:{cluster.etcd_port(1)}", "watch", "key", "--rev", "1"]
-        with subprocess.Popen(["etcdctl", *words], env={**os.environ, "ETCDCTL_API": "3"},
+        with subprocess.Popen([require("etcdctl"), *words], env={**os.environ, "ETCDCTL_API": "3"},
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as watch:
             try:
                 self.assertEqual(watch.stdout.readline(), "PUT\n")

@@ -3,8 +3,6 @@
 import http.client
 import pathlib
 import re
-import shutil
-import unittest
 
 import slow_disk_test
 from case import ProcessTest
@@ -31,7 +29,6 @@ class Health(ProcessTest):
         text = ask(self.cluster.http_port(1), "/metrics")[1]
         return float(re.search(f"^{name} (.*)", text, re.M)[1])
 
-    @unittest.skipUnless(shutil.which("strace"), "strace is not installed")
     def test_a_node_that_hangs_in_a_sync_does_not_claim_to_be_well(self):
         self.cluster = self.make_cluster(1, http=True).form()
         wait_until("it is ready", lambda: self.metric("cairn_ready") == 1)

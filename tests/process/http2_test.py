@@ -5,12 +5,13 @@ import subprocess
 
 from case import ProcessTest
 from tokens_test import WithTokens
+from tools import require
 
 
 class Http2(WithTokens, ProcessTest):
     def command(self, path, who, *options):
         token = ["--header", f"Authorization: bearer {self.tokens[who]}"] if who else []
-        return ["curl", "--silent", "--show-error", "--noproxy", "*", "--max-time", "60",
+        return [require("curl"), "--silent", "--show-error", "--noproxy", "*", "--max-time", "60",
                 "--cacert", self.cluster.directory / "http.pem", *token, *options,
                 f"https://127.0.0.1:{self.cluster.http_port(1)}{path}"]
 

@@ -9,6 +9,7 @@ import unittest
 
 from case import ProcessTest, SharedClusterTest
 from health_test import ask
+from tools import require
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "src" / "door" / "http" / "page"
 
@@ -91,7 +92,6 @@ class Proxy(ProcessTest):
         self.assertIn("http_urls", text)
 
 
-@unittest.skipUnless(shutil.which("node"), "Node.js is not installed")
 class PageLines(unittest.TestCase):
     def test_line_ends_come_back_as_they_were_or_the_text_is_not_offered(self):
         with tempfile.TemporaryDirectory() as folder:
@@ -104,6 +104,6 @@ class PageLines(unittest.TestCase):
             kept = ["", "a\nb\n", "a\r\n\r\nb\r\n"]
             mixed = ["a\r\nb\n", "a\rb", "a\r\r\n"]
             done = subprocess.run(
-                ["node", "--input-type=module", "-e", script, json.dumps(kept + mixed)],
+                [require("node"), "--input-type=module", "-e", script, json.dumps(kept + mixed)],
                 cwd=folder, capture_output=True, check=True, timeout=60)
         self.assertEqual(json.loads(done.stdout), kept + [None] * len(mixed))

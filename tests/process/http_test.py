@@ -11,6 +11,7 @@ import urllib.request
 
 from case import ProcessTest
 from cluster import wait_until
+from tools import require_permitted
 
 MONITORING = pathlib.Path(__file__).resolve().parents[2] / "data" / "monitoring"
 SLOW_CONNECTIONS = 600
@@ -129,7 +130,7 @@ class Http(ProcessTest):
     def test_slow_connections_block_no_request_and_the_loop_reads_none_of_them(self):
         node, calls = self.cluster[1], self.cluster.directory / "strace"
         node.stop()
-        node.start(wrap=["strace", "-D", "-f", "--seccomp-bpf", "-o", calls,
+        node.start(wrap=[*require_permitted("strace", "-D"), "-f", "--seccomp-bpf", "-o", calls,
                          "-e", "trace=read,readv,recvfrom,recvmsg"])
         node.says("listens on")
         address = ("127.0.0.1", self.cluster.http_port(1))

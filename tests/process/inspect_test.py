@@ -10,6 +10,7 @@ import signal
 from case import ProcessTest, report_of
 from cluster import run_cairn, wait_until
 from rot import flip, flip_in_value
+from tools import require_permitted
 
 
 def inspect(directory, *options, **how):
@@ -119,7 +120,7 @@ class Inspect(ProcessTest):
                 path.write_bytes(content)
         self.assertEqual(len(noticed), 4, noticed)
 
-    def test_missing_empty_foreign_read_only_and_newer_directories(self):
+    def test_missing_empty_foreign_and_newer_directories(self):
         self.node.kill()
         other = self.cluster.directory / "other"
         self.check(2, "does not exist", other)
@@ -129,14 +130,17 @@ class Inspect(ProcessTest):
         for path in other, other / "identity", self.data / "ledger":
             self.check(2, "not a node's data directory", path)
 
-        read_only = ("unshare", "--map-root-user", "--mount", "sh", "-c",
-                     'mount --bind -o ro "$0" "$0" && exec "$@"', str(self.data))
-        self.assertEqual(inspect(self.data, wrap=read_only).text, self.check(0, "slot", self.data))
-
         text = b"format = 2\n"
         checksum = hashlib.sha256(text).hexdigest()[:16]
         (self.data / "identity").write_bytes(text + f"check = {checksum}\n".encode())
         self.check(2, "format version 2.*newer", self.data)
+
+    def test_a_read_only_directory(self):
+        self.node.kill()
+        unshare = require_permitted("unshare", "--mount",
+                                    *["--map-root-user"] * (os.geteuid() != 0))
+        read_only = (*unshare, "sh", "-c", 'mount --bind -o ro "$0" "$0" && exec "$@"', self.data)
+        self.assertEqual(inspect(self.data, wrap=read_only).text, self.check(0, "slot", self.data))
 
 
 class AfterACrash(ProcessTest):

@@ -9,6 +9,7 @@ import tempfile
 from case import SharedClusterTest
 from cluster import PROGRAM
 from manual_test import dead_links
+from tools import require
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 EXAMPLE = ROOT / "tests" / "example"
@@ -78,10 +79,6 @@ class Install(SharedClusterTest):
         share = self.prefix / "share"
         for page in ("cairn", "cairn-put"):
             self.assertIn(b".TH ", gzip.decompress((share / f"man/man1/{page}.1.gz").read_bytes()))
-        shown = subprocess.run(["man", "--warnings", "-M", share / "man", "5", "cairn-cluster"],
-                               capture_output=True, text=True, check=True)
-        self.assertEqual(shown.stderr, "")
-        self.assertIn("peer_port", shown.stdout)
         manual = list((share / "doc/cairn").rglob("*.md"))
         self.assertGreater(len(manual), 40)
         self.assertEqual([link for path in manual for link in dead_links(path)], [])
@@ -100,6 +97,13 @@ class Install(SharedClusterTest):
             for library in ("rocksdb", "boost", "CLI11", "cppzmq", "nlohmann-json", "tomlplusplus"):
                 self.assertIn(b"Copyright", (share / "doc/cairn/notices" / library).read_bytes())
 
+    def test_man_finds_the_page_of_the_cluster_file(self):
+        pages = self.prefix / "share/man"
+        shown = subprocess.run([require("man"), "--warnings", "-M", pages, "5", "cairn-cluster"],
+                               capture_output=True, text=True, check=True)
+        self.assertEqual(shown.stderr, "")
+        self.assertIn("peer_port", shown.stdout)
+
     def test_the_release_names_the_commit_of_its_own_tree_only(self):
         def recorded(source):
             self.run_here("cmake", f"-DSOURCE={self.directory / source}", f"-DOUT={self.directory}",
@@ -107,7 +111,8 @@ class Install(SharedClusterTest):
             file = self.directory / "release.cc"
             return re.search('"release 1.2.3, commit (.*)"', file.read_text("utf-8"))[1], file.stat().st_mtime_ns
 
-        git = ("git", "-C", "clone", "-c", "user.name=test", "-c", "user.email=test@localhost")
+        git = (require("git"), "-C", "clone",
+               "-c", "user.name=test", "-c", "user.email=test@localhost")
         (self.directory / "clone" / "unpacked").mkdir(parents=True)
         (self.directory / "clone" / "file").write_text("old")
         for words in (["init"], ["add", "file"], ["commit", "--no-gpg-sign", "-m", "first"]):

@@ -6,10 +6,12 @@ import urllib.request
 
 from case import SharedClusterTest
 from cluster import PATIENCE, PROGRAM, wait_until
+from tools import require
 
 
 def etcdctl(cluster, *words):
-    done = subprocess.run(["etcdctl", "--endpoints", f"127.0.0.1:{cluster.etcd_port(1)}", *words],
+    done = subprocess.run([require("etcdctl"), "--endpoints", f"127.0.0.1:{cluster.etcd_port(1)}",
+                           *words],
                           env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True,
                           timeout=PATIENCE, check=False)
     assert done.returncode == 0, done.stderr

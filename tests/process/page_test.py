@@ -7,16 +7,15 @@ import pathlib
 import shutil
 import subprocess
 import tempfile
-import unittest
 
 from case import ProcessTest
 from cluster import PATIENCE, run_cairn, wait_until
 from health_test import ask
 from http_input_test import PAGE
 from rot import flip, table_of
+from tools import require
 
 
-@unittest.skipUnless(shutil.which("node"), "Node.js is not installed")
 class PageSentences(ProcessTest):
     def test_they_are_true_in_all_small_clusters(self):
         self.run_script("page_sentences.mjs")
@@ -32,7 +31,7 @@ class PageSentences(ProcessTest):
                 pathlib.Path(folder, source.name).write_text(served, "utf-8")
             shutil.copy(pathlib.Path(__file__).with_name(script), folder)
             pathlib.Path(folder, "package.json").write_text('{"type": "module"}')
-            done = subprocess.run(["node", script], cwd=folder, capture_output=True,
+            done = subprocess.run([require("node"), script], cwd=folder, capture_output=True,
                                   text=True, check=False, timeout=300)
         self.assertEqual(done.returncode, 0, done.stderr)
 

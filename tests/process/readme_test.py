@@ -8,6 +8,7 @@ import tempfile
 from case import ProcessTest, steady_leader
 from cluster import COMMAND_TIMEOUT, PATIENCE, PROGRAM, clean_environment, slow_clock, wait_until
 from ports import Ports
+from tools import python_with
 
 SESSION = pathlib.Path(__file__).resolve().parents[2] / "docs" / "use" / "getting-started.md"
 EXERCISES = SESSION.parent / "classroom.md"
@@ -137,8 +138,8 @@ class RecoveryPage(ProcessTest):
         self.assertLessEqual(len((self.folder / "one.sh").read_text("utf-8").splitlines()), 10)
 
     def test_the_tests_for_pytest_pass(self):
-        # Debian's pytest belongs to Debian's Python.
-        script = self.begin("python", "test_recovery.py", "/usr/bin/python3", "-B", "-m", "pytest")
+        script = self.begin("python", "test_recovery.py",
+                            python_with("pytest"), "-B", "-m", "pytest")
         self.assertIn("2 passed", self.finish(script))
 
 

@@ -5,6 +5,7 @@ import subprocess
 import urllib.request
 
 from case import ProcessTest
+from tools import require
 
 EC = ("ec", "-pkeyopt", "ec_paramgen_curve:P-256")
 
@@ -19,7 +20,8 @@ class Reload(ProcessTest):
         self.make("new", *EC)
 
     def openssl(self, *words):
-        subprocess.run(["openssl", *words], cwd=self.folder, check=True, capture_output=True)
+        subprocess.run([require("openssl"), *words], cwd=self.folder, check=True,
+                       capture_output=True)
 
     def make(self, name, *kind):
         self.openssl("req", "-x509", "-newkey", *kind, "-nodes", "-days", "2", "-subj", "/CN=cairn",

@@ -10,6 +10,7 @@ import tempfile
 import unittest
 
 from cluster import PATIENCE, wait_until
+from tools import require
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PARTS = """
@@ -41,7 +42,7 @@ class ReleaseScript(_InAFolder):
         self.write("scripts/release_parts.sh", PARTS)
         self.write("one/command", "true")
         self.write("two/command", "true")
-        self.execute("git", "init")
+        self.execute(require("git"), "init")
         self.commit()
 
     def commit(self):
@@ -109,6 +110,30 @@ class TestReports(_InAFolder):
         for text in ("Total: 7 passed, 3 failed, 1 skipped", "process.Cases: no disk",
                      "^process.Cases$", "^unit.leak$", "^check.missing$"):
             self.assertIn(text, report)
+
+    def test_skips_are_listed_and_fail_only_a_run_that_forbids_them(self):
+        self.write("cases.py", "import tools, unittest\nclass Cases(unittest.TestCase):\n"
+                   "  def test_a(self): tools.require('no-such-tool')\n"
+                   "  def test_b(self): tools.require_permitted('false')\n"
+                   "  def test_c(self): tools.require_permitted('env')\n")
+        shutil.copy(ROOT / "tests/process/tools.py", self.folder)
+        self.write("gtest", "a.cc:7: Skipped\nneeds root\n[======] 1 test from 1 test suite ran.\n"
+                   "[  PASSED  ] 0 tests.\n[  SKIPPED ] 1 test.\n")
+        self.write("lint.sh", "echo \"skipped 'no linter'\"; exit 77")
+        self.write("CTestTestfile.cmake",
+                   f'add_test(process.a "{sys.executable}" -m unittest -v cases)\n'
+                   "add_test(unit.a cat gtest)\nadd_test(asan.a cat gtest)\n"
+                   "add_test(check.a sh lint.sh)\n"
+                   "set_tests_properties(check.a PROPERTIES SKIP_RETURN_CODE 77)\n")
+        report = (ROOT / "scripts/test_report.py", "results.xml")
+        for job, listed, code in (
+                ("process.a", "no-such-tool is not installed; the system forbids false: ", 1),
+                ("unit.a", "needs root", 1), ("check.a", "no linter", 1),
+                ("asan.a", "needs root", 0)):
+            self.execute("ctest", "-R", job, "--output-junit", "results.xml")
+            self.assertIn(f"Skipped in {job}: {listed}\n",
+                          self.execute("env", "CAIRN_FAIL_ON_SKIP=", *report))
+            self.execute("env", "CAIRN_FAIL_ON_SKIP=1", *report, code=code)
 
     def test_the_report_quotes_each_failure_without_the_output_around_it(self):
         self.write("cases.py", "import unittest\nclass Cases(unittest.TestCase):\n"

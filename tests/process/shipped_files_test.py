@@ -10,6 +10,7 @@ import urllib.request
 
 from case import ProcessTest
 from cluster import PATIENCE, run_cairn, wait_until
+from tools import require
 
 DATA = pathlib.Path(__file__).resolve().parents[2] / "data"
 ALERTS = DATA / "monitoring" / "alerts.yaml"
@@ -98,6 +99,7 @@ class ShippedFiles(ProcessTest):
         self.directory = pathlib.Path(directory.name)
 
     def tool(self, *words, text=""):
+        require(words[0])
         return subprocess.run(words, cwd=self.directory, input=text, capture_output=True, text=True,
                               timeout=2 * PATIENCE, env={**os.environ, "LC_ALL": "C.UTF-8"})
 
@@ -169,7 +171,8 @@ class ShippedFiles(ProcessTest):
         pages = sorted(self.directory.glob("*.1"))
         self.assertGreater(len(pages), 20)
         for page in pages:
-            done = self.must("env", "MANWIDTH=100", "man", "--warnings", "--local-file", page)
+            done = self.must("env", "MANWIDTH=100",
+                             require("man"), "--warnings", "--local-file", page)
             self.assertEqual(done.stderr, "", page.name)
             self.assertIn("SYNOPSIS", done.stdout, page.name)
         # whatis and apropos find a page by the line that lexgrog extracts.
@@ -190,7 +193,8 @@ class ShippedFiles(ProcessTest):
             command = function.replace("_", " ")
             completed[f"{command} --hel"] = f"{command} --help"
         self.assertGreater(len(completed), 40)
-        done = self.must("env", "TERM=xterm", "zsh", "-f", "-c", ZSH_TYPIST, "zsh", *completed)
+        done = self.must("env", "TERM=xterm", require("zsh"), "-f", "-c", ZSH_TYPIST, "zsh",
+                         *completed)
         self.assertEqual(list(map(str.rstrip, done.stdout.splitlines())), list(completed.values()))
         self.assertNotRegex((self.directory / "screen").read_text("utf-8", "replace"),
                             r"_arguments:|_describe:|_cairn\w*:\d")

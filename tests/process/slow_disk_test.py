@@ -5,12 +5,11 @@ import pathlib
 import re
 import subprocess
 
-import durability_test
 from case import ProcessTest, steady_leader
 from cluster import wait_until
 from load import Writer, unique_puts
+from tools import require
 
-setUpModule = durability_test.setUpModule
 SECONDS = 1_000_000
 
 
@@ -20,7 +19,8 @@ class _SlowDiskCase(ProcessTest):
         process = self.cluster.adopt(
             subprocess.Popen(
                 [
-                    *("strace", "-f", "-q", "-p", str(node.process.pid), "-e", "trace=fdatasync"),
+                    require("strace"),
+                    *("-f", "-q", "-p", str(node.process.pid), "-e", "trace=fdatasync"),
                     *("-e", f"inject=fdatasync:delay_enter={int(seconds * SECONDS)}"),
                     *("-o", str(self.cluster.directory / f"slow{node.id}.strace")),
                 ],

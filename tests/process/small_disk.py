@@ -39,8 +39,11 @@ def enter_namespace():
             ("uid_map", f"{uid} {uid} 1"),
             ("gid_map", f"{gid} {gid} 1"),
         ):
-            with open(f"/proc/self/{name}", "w", encoding="ascii") as file:
-                file.write(text)
+            try:
+                with open(f"/proc/self/{name}", "w", encoding="ascii") as file:
+                    file.write(text)
+            except OSError as error:  # AppArmor denies this on Ubuntu 24.04.
+                raise Forbidden(f"can't write /proc/self/{name}: {error.strerror}") from None
     _check(_LIBC.mount(None, b"/", None, _MS_REC_PRIVATE, None), "mounts can't be made private")
     enter_namespace.entered = True
 

@@ -10,6 +10,7 @@ import urllib.request
 from case import ProcessTest, report_of
 from certificates_test import NEW_KEY, SIGNING
 from cluster import PATIENCE, wait_until
+from tools import require
 
 DAY = 86400
 SERVER = "subjectAltName = IP:127.0.0.1\nextendedKeyUsage = serverAuth\n"
@@ -37,7 +38,7 @@ class TlsFiles(ProcessTest):
         self.cluster.config.write_text(self.cluster.config.read_text().replace(old, new, 1))
 
     def openssl(self, *words):
-        return subprocess.run(["openssl", *words], cwd=self.folder, check=True,
+        return subprocess.run([require("openssl"), *words], cwd=self.folder, check=True,
                               capture_output=True).stdout
 
     def make(self, name, extensions=SERVER, by="root", begin=-DAY, end=400 * DAY):

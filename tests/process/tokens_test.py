@@ -10,6 +10,7 @@ import urllib.error
 import urllib.request
 
 from case import ProcessTest
+from tools import require
 
 
 def encoded(text):
@@ -40,7 +41,8 @@ class WithTokens:
     def make_certificate(self):
         folder = self.cluster.directory
         subprocess.run(
-            ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=cairn",
+            [require("openssl"), "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2",
+             "-subj", "/CN=cairn",
              "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", folder / "http.key",
              "-out", folder / "http.pem"], check=True, capture_output=True)
         self.trust = ssl.create_default_context(cafile=folder / "http.pem")
@@ -133,7 +135,8 @@ class Tokens(WithTokens, ProcessTest):
     def test_etcdctl_logs_in_and_has_the_rights_of_its_client(self):
         def ctl(who, *words):
             return subprocess.run(
-                ["etcdctl", "--endpoints", f"https://127.0.0.1:{self.cluster.etcd_port(1)}",
+                [require("etcdctl"),
+                 "--endpoints", f"https://127.0.0.1:{self.cluster.etcd_port(1)}",
                  "--cacert", self.cluster.directory / "http.pem", "--user", f"{who}:{self.tokens[who]}", *words],
                 env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True, timeout=60, check=False)
 

@@ -16,6 +16,7 @@ import threading
 import unittest
 
 from cluster import PROGRAM, clean_environment, wait_until
+from tools import require
 
 TOUR = pathlib.Path(__file__).with_name("tour.py")
 
@@ -84,6 +85,7 @@ class Terminal:
 
 class Tour(unittest.TestCase):
     def open(self, columns, lines):
+        require("tmux")
         terminal = Terminal(columns, lines)
         self.addCleanup(terminal.directory.cleanup)
         terminal.shows(0, "Press a key")

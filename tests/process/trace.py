@@ -13,6 +13,7 @@ import pathlib
 import re
 
 from cluster import wait_until
+from tools import require_permitted
 
 PROTO = pathlib.Path(__file__).resolve().parents[2] / "proto"
 CALLS = "write,writev,pwrite64,pwritev,sendto,sendmsg,fdatasync,fsync"
@@ -37,7 +38,8 @@ def wrap(path, *more):
     """The command that runs a node under strace. The node keeps its process id (-D); only the named
     calls are stopped at (--seccomp-bpf)."""
     return [
-        *("strace", "-D", "-f", "--seccomp-bpf", "-ttt", "-T", "-yy", "-s", "8000000", "-q"),
+        *require_permitted("strace", "-D"),
+        *("-f", "--seccomp-bpf", "-ttt", "-T", "-yy", "-s", "8000000", "-q"),
         *("-e", f"trace={CALLS}", "-o", str(path), *more),
     ]
 

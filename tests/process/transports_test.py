@@ -8,6 +8,7 @@ import subprocess
 
 from case import ProcessTest
 from cluster import PATIENCE
+from tools import require
 
 # The preface of HTTP/2, and empty SETTINGS.
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + b"\0\0\0\4\0\0\0\0\0"
@@ -26,7 +27,8 @@ class _TransportsCase(ProcessTest):
         cluster = self.make_cluster(1, http=True, etcd=True)
         if tls:
             subprocess.run(
-                ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
+                [require("openssl"), "req", "-x509", "-newkey", "ec",
+                 "-pkeyopt", "ec_paramgen_curve:P-256",
                  "-nodes", "-days", "2", "-subj", "/CN=cairn", "-keyout", "http.key",
                  "-addext", "subjectAltName=IP:127.0.0.1", "-out", "http.pem"],
                 cwd=cluster.directory, check=True, capture_output=True)
@@ -40,7 +42,7 @@ class Transports(_TransportsCase):
         for option, version in options:
             def curl(port, path, *words, body=None):
                 done = subprocess.run(
-                    ["curl", "-qsS", "--noproxy", "*", option, "--cacert", "http.pem",
+                    [require("curl"), "-qsS", "--noproxy", "*", option, "--cacert", "http.pem",
                      "-w", "%{stderr}%{http_version} %{http_code}", *words,
                      *(["--data-binary", "@-"] if body else []),
                      f"{scheme}://127.0.0.1:{port}{path}"],

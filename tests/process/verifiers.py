@@ -1,13 +1,12 @@
 """Runs proof files through `cairn prove verify`, cairn_verify.py and verify.mjs."""
 
-import functools
 import json
 import pathlib
 import subprocess
-import sys
 import tempfile
 
 from cluster import PROGRAM, clean_environment
+from tools import python_with, require
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 _CALL_MAIN = """
@@ -27,14 +26,8 @@ print(json.dumps(results))
 """
 
 
-@functools.cache
 def python_verifier():
-    """The command. Debian installs `cryptography` only for its own Python."""
-    for python in (sys.executable, "/usr/bin/python3"):
-        if subprocess.run([python, "-c", "import cryptography"], capture_output=True).returncode:
-            continue
-        return [python, "-B", ROOT / "src/verifiers/cairn_verify.py"]
-    raise AssertionError("install python3-cryptography")
+    return [python_with("cryptography"), "-B", ROOT / "src/verifiers/cairn_verify.py"]
 
 
 def _verdicts(command, count, has_code=True):
@@ -65,7 +58,7 @@ def judge(files, cluster_key, recoveries=(), head=None):
         words += ["--head", head] if head else []
         native = _verdicts([PROGRAM, "prove", "verify", *words], len(files))
         python = _verdicts([*python_verifier(), *words], len(files))
-        script = ["node", ROOT / "tests/proofs/run_verify.mjs", cluster_key, head or ""]
+        script = [require("node"), ROOT / "tests/proofs/run_verify.mjs", cluster_key, head or ""]
         node = _verdicts([*script, *recoveries, "--", *paths], len(files), has_code=False)
     for file, *three in zip(files, native, python, node):
         assert len(set(map(_facts, three))) == 1, (str(three)[:3000], file[:5000])

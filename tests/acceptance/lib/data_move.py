@@ -104,7 +104,7 @@ class MovingCluster:
                 for table in self.folder.glob(f"node*/{name}/*.sst")}
 
     def use(self, build):
-        """Leaves a checkpoint, compacted tables, blob files, proofs and the log of a killed node."""
+        """Leaves a checkpoint, compacted tables, blob files, proofs and a killed node's log."""
         before = self.tables()
         with self.running(build):
             self.read(build)
