@@ -38,7 +38,8 @@ set_target_properties(protobuf::protoc PROPERTIES IMPORTED_LOCATION /usr/bin/pro
 set(rocksdb_static rocksdb snappy z bz2 lz4 zstd)
 set(CAIRN_WRAP_CRC32C ON)
 
-# As an object file, mimalloc takes precedence over the malloc in glibc's archive.
-cairn_import(mimalloc -l:mimalloc.o)
+# mimalloc is linked first, so that its functions replace those in the archives of glibc and libbsd.
+cairn_import(mimalloc)
+target_link_options(mimalloc INTERFACE -l:mimalloc.o)
 set(mimalloc_FOUND ON)
 set(mimalloc_VERSION 2)
