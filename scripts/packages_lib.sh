@@ -34,7 +34,7 @@ declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja
   [git]=git [make]=make [patch]=patch [procps]=ps [xz-utils]=xz [openssl]=openssl [strace]=strace
   [tmux]=tmux [llvm]=llvm-symbolizer [etcd-client]=etcdctl [python3-pytest]=pytest
   [promtool]=promtool [prometheus]=promtool [systemd]=systemd-analyze [zsh]=zsh [man-db]=man
-  [nodejs]=node [libfaketime]=faketime)
+  [nodejs]=node [libfaketime]=faketime [python3-cryptography]=cryptography.py)
 
 # Prints the named packages that are not installed, on one line.
 missing_packages() {
@@ -87,12 +87,13 @@ compiler_confirms() {
   printf '#if !(%s)\n#error\n#endif\n' "$1" | "${CXX:-c++}" -E -x c++ - &>/dev/null
 }
 
-# Whether the header or the program is there. The compiler and CMake must also be new enough.
+# Whether the header, Python module or program is there. The compiler and CMake must also be new enough.
 has_sign() {
   local prefix prefixes
   case $1 in
     c++) compiler_confirms '__GNUC__ >= 12 || __clang_major__ >= 14' ;;
     cmake) printf 'cmake version 3.25\n%s\n' "$(cmake --version 2>/dev/null | head -n 1)" | sort -CV ;;
+    *.py) python3 -c "import ${1%.py}" &>/dev/null ;;
     *.h | *.hpp)
       IFS=: read -ra prefixes <<<"${CMAKE_PREFIX_PATH:-}"
       for prefix in "${prefixes[@]}"; do

@@ -66,9 +66,11 @@ install_private_toolchain() {
   (($(free_megabytes "$cache_directory") >= needed_megabytes)) || fail "$no_space, and run this again."
   echo "Installing a compiler and libraries from conda-forge with ${1##*/}: 400 MB to download, 2 GB on disk."
   echo "To remove them: rm -rf $cache_directory"
+  trap 'fail "the installation was interrupted. Run this again to continue it."' INT
   # Descriptor 3 keeps the pipe open while the manager runs.
   if run_conda_manager "$1" 3>&1 </dev/null &>"$log" | show_toolchain_progress &&
     sync -f "$toolchain" && touch "$toolchain/complete"; then
+    trap - INT
     rm -rf "$download_directory"
     return 0
   fi
