@@ -23,14 +23,10 @@ import pathlib
 import platform
 import shutil
 import sys
-import unittest
 
 from lib.data_move import move_data
+from lib.getting_started import type_getting_started
 from lib.roots import REPOSITORY, Failure, Root, attempt, parse_with_root_options, run, run_isolated
-
-sys.path.append(str(REPOSITORY / "tests" / "process"))
-
-from readme_test import type_session  # noqa: E402
 
 SYSTEMS = ("bookworm", "trixie")
 STEPS = ("demo", "keys", "data", "test", "package")
@@ -60,19 +56,6 @@ class PackageRoot(Root):
         self.shell("cd /usr/share; ls man/man1/cairn-put.1.gz bash-completion/completions/cairn "
                    "zsh/vendor-completions/_cairn doc/cairn/notices/rocksdb")
 
-    def get_started(self):
-        self.shell("useradd --create-home you")
-        # The page has fixed ports, so it gets a network of its own.
-        words = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh",
-                 "chroot", "--userspec=you:you", str(self.path),
-                 "env", "-i", "--chdir=/home/you", "HOME=/home/you", "PATH=/usr/bin:/bin", "bash"]
-        case = unittest.TestCase()
-        case.maxDiff = None
-        try:
-            type_session(case, words)
-        except AssertionError as error:
-            raise Failure(error) from None
-
     def serve(self):
         self.shell("apt install -y --no-install-recommends systemd curl")
         run(sys.executable, "-B", REPOSITORY / "tests/acceptance/service.py", "--root", self.path)
@@ -94,7 +77,7 @@ def package_steps(root, packages, step):
     if not step(f"{bare.name}: a bare root for the package", bare.prepare_fresh):
         return
     if step(f"{bare.name}: apt install ./cairn_*.deb", bare.install, packages):
-        step(f"{bare.name}: Getting started", bare.get_started)
+        step(f"{bare.name}: Getting started", type_getting_started, bare)
         step(f"{bare.name}: the service", bare.serve)
         if len(packages) > 1:
             step(f"{bare.name}: apt install ./cairn-dev_*.deb", bare.find_library)
