@@ -32,8 +32,9 @@ static_step() {
   code=$?
   set -e
   ((code != 0)) || return 0
-  tail -n 15 "$log" >&2
+  printf '%s\n' "$(tail -n 15 "$log")" >&2
   if grep -q 'Failed to fetch' "$log"; then advice="Check the network"; fi
+  if is_disk_full "$static_directory"; then advice="The disk is full. Free 1 GB"; fi
   fail_build "the step \"$1\" failed. $advice, and run this again."
 }
 

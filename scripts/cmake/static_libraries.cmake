@@ -9,6 +9,14 @@ if(CMAKE_CROSSCOMPILING)
   add_compile_options(-idirafter sysroot/usr/include/${triplet})  # for OpenSSL's configuration
 endif()
 
+# Through these links the sources have the same relative paths as from build/, so ccache shares most
+# objects with the ordinary build.
+cmake_path(GET PROJECT_BINARY_DIR PARENT_PATH parent)
+foreach(folder src storage)
+  file(CREATE_LINK ${PROJECT_SOURCE_DIR}/${folder} ${parent}/${folder} SYMBOLIC)
+endforeach()
+include_directories(${parent}/src ${parent})
+
 function(cairn_import target)
   add_library(${target} INTERFACE IMPORTED)
   target_link_libraries(${target} INTERFACE ${ARGN})
