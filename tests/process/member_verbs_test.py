@@ -236,7 +236,7 @@ class MemberRefusals(ProcessTest):
         cluster = self.make_cluster(2)
         cluster.server_words = ("--cluster-version", "3")
         steady_leader(cluster.form())
-        self.assertIn("the members are fixed", cluster.member("list").text)
+        self.assertIn("the members can't change", cluster.member("list").text)
         self.assertIn("needs cluster version 4", refusal(cluster, 2, "remove", 2))
         cairn(cluster, "upgrade")
         cluster.remove(2)

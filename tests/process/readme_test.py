@@ -132,7 +132,7 @@ class RecoveryPage(ProcessTest):
 
     def test_two_shell_scripts_run_side_by_side_and_leave_nothing(self):
         for script in [self.begin("sh", name, "sh") for name in ("one.sh", "two.sh")]:
-            self.assertIn("verify", self.finish(script))
+            self.assertIn("requests verified", self.finish(script))
         self.assertEqual(list(self.folder.glob("tmp.*")), [])
         self.assertEqual(list(self.folder.glob("state/cairn/dev/*")), [])
         self.assertLessEqual(len((self.folder / "one.sh").read_text("utf-8").splitlines()), 10)
