@@ -74,7 +74,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} takes no new blocks, because its disk is full."
-          action: "Make room on the disk, or run `cairn prune`; the node goes on by itself."
+          action: "Free some space on the disk, or run `cairn prune`; the node goes on by itself."
           runbook_url: file:///usr/share/doc/cairn/docs/operate/troubleshooting.md#a-disk-is-full
 
       - alert: CairnClockSkew
@@ -92,7 +92,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left on its disk."
-          action: Make room before less than 256 MiB are left, when it takes no new blocks.
+          action: Free some space before less than 256 MiB are left, when it takes no new blocks.
           runbook_url: file:///usr/share/doc/cairn/docs/operate/troubleshooting.md#a-disk-is-full
 
       - alert: CairnNoRoomForCheckpoints
@@ -101,7 +101,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left, which is less than twice its live data."
-          action: Make room or prune now. A node needs room for a checkpoint before it can delete blocks.
+          action: Free space or prune now. A node needs space for a checkpoint before it can delete blocks.
           runbook_url: file:///usr/share/doc/cairn/docs/operate/troubleshooting.md#a-disk-is-full
 
       - alert: CairnCheckpointFails
