@@ -3,7 +3,7 @@
 Builds a clone of HEAD with plain CMake and Makefiles, and without mimalloc. Then it runs the demo
 and the process tests that depend most on the libraries, and moves data to build/cairn and back.
 
-It needs micromamba. The libraries and the build take 3 GB and stay in build/newest. Delete that
+It needs micromamba. The libraries and the build take 2 GB and stay in build/newest. Delete that
 folder to get newer libraries.
 
 packages: git curl etcd-client
@@ -12,12 +12,17 @@ packages: git curl etcd-client
 import argparse
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
 
 from lib.data_move import move_data
 from lib.roots import REPOSITORY, Failure, attempt, run
+
+sys.path.append(str(REPOSITORY / "tests" / "process"))
+
+from ports import Ports  # noqa: E402
 
 FOLDER = REPOSITORY / "build/newest"
 PREFIX = FOLDER / "env"
@@ -72,6 +77,17 @@ def build():
     run_in_clone("cmake", "--build", "build", "--target", "cairn", "cairn_library")
 
 
+def demo():
+    """Runs on free ports, so that the default ones stay available to the user."""
+    file = CLONE / "data/cluster.toml"
+    port = re.compile(r"(?<=_port = )\d+")
+    ports = Ports(len(port.findall(file.read_text())))
+    free = iter(ports)
+    file.write_text(port.sub(lambda _: str(next(free)), file.read_text()))
+    run_in_clone("scripts/demo.sh")
+    ports.release()
+
+
 def process_tests():
     run_in_clone(sys.executable, "-B", "-m", "unittest", *PROCESS_TESTS, folder="tests/process")
 
@@ -81,7 +97,7 @@ def main():
                             formatter_class=argparse.RawDescriptionHelpFormatter).parse_args()
     if not (attempt("the newest libraries", install) and attempt("plain CMake", build)):
         return 1
-    passed = [attempt("scripts/demo.sh", run_in_clone, "scripts/demo.sh"),
+    passed = [attempt("scripts/demo.sh", demo),
               attempt("process tests", process_tests),
               attempt("data to build/cairn and back",
                       lambda: move_data([BINARY], [REPOSITORY / "build/cairn"], nodes=1))]
