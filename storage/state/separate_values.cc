@@ -31,7 +31,8 @@ rocksdb::Status FindValueChanges(rocksdb::DB* db, const std::vector<const Overla
   rocksdb::ReadOptions options;
   options.iterate_upper_bound = &end;
   const std::unique_ptr<rocksdb::Iterator> markers(db->NewIterator(options));
-  std::optional<std::string_view> marked = "";  // The next key that has a marker.
+  std::string_view marked;  // The next key that has a marker, or empty.
+  bool has_more = true;
   for (const Overlay::Entry* const entry : entries) {
     if (!entry->key().starts_with(kv::kEntryPrefix)) {
       continue;
@@ -41,10 +42,10 @@ rocksdb::Status FindValueChanges(rocksdb::DB* db, const std::vector<const Overla
       changes->push_back({entry, value});
       continue;
     }
-    if (marked && *marked < entry->key()) {
+    if (has_more && marked < entry->key()) {
       markers->Seek(MarkerRowKey(entry->key()));
-      marked =
-          markers->Valid() ? std::optional(markers->key().ToStringView().substr(1)) : std::nullopt;
+      has_more = markers->Valid();
+      marked = has_more ? markers->key().ToStringView().substr(1) : std::string_view();
     }
     if (marked == entry->key()) {
       changes->push_back({entry, std::nullopt});
