@@ -179,6 +179,8 @@ build_static() {
     fail "--static needs Debian 12. Run it in a container or a chroot of that release."
   ensure_packages "${build_packages[@]:?}" "${archive_packages[@]}" dpkg-dev "${compilers[@]}"
   mkdir -p "$static_directory" || fail_build "can't create $static_directory. Build in a clone that you own."
+  exec 8<"$static_directory"
+  flock --nonblock 8 || fail "another static build is running in this clone. Wait until it has finished."
   static_step "Reading Debian's package lists" update_private_lists
   for arch in "$@"; do
     directory=$static_directory/$arch
