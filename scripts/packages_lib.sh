@@ -70,14 +70,20 @@ has_apt() { command -v dpkg-query >/dev/null && command -v apt-get >/dev/null; }
 
 has_package_lists() { [[ -n $(apt-get indextargets 2>/dev/null) ]]; }
 
+apt_has_build_packages() {
+  apt-get satisfy --simulate --no-install-recommends "${build_packages[@]:?}" \
+    'g++ (>= 4:12), cmake (>= 3.25), librocksdb-dev (>= 7.8)' &>/dev/null
+}
+
 # Whether this user can install the build's packages with apt, in versions that suffice. If apt can't
 # get its lists, the answer is yes, so that the installation reports the missing network.
 apt_can_install() {
   has_apt || return
   has_package_lists || update_package_lists
-  if has_package_lists; then
-    apt-get satisfy --simulate --no-install-recommends "${build_packages[@]:?}" \
-      'g++ (>= 4:12), cmake (>= 3.25), librocksdb-dev (>= 7.8)' &>/dev/null || return
+  if has_package_lists && ! apt_has_build_packages; then
+    # The lists may be incomplete or outdated. Without a terminal, sudo asks for no password.
+    update_package_lists </dev/null
+    apt_has_build_packages || return
   fi
   root_command >/dev/null
 }
@@ -152,7 +158,7 @@ planned_packages() {
 # Installs the named packages, unless their dependencies include a service. With $optional set, it
 # leaves out those that can't be had.
 install_packages() {
-  local package as_root output by_hand missing packages=()
+  local package as_root output by_hand missing available packages=()
   if ! apt_can_install; then
     missing=$(undetected_packages "$@")
     [[ -z $missing || -n ${optional:-} ]] ||
@@ -162,13 +168,18 @@ install_packages() {
     return 0
   fi
   update_package_lists
-  for package in "$@"; do
-    if [[ -n ${optional:-} ]] && has_package_lists && [[ -z $(apt-cache show "$package" 2>/dev/null) ]]; then
-      name_missing_packages "$package"
-    else
-      packages+=("$package")
-    fi
-  done
+  if [[ -n ${optional:-} ]] && has_package_lists; then
+    available=$(apt-cache show "$@" 2>/dev/null || true) # Each call of apt can take seconds.
+    for package in "$@"; do
+      if grep -qxF "Package: $package" <<<"$available"; then
+        packages+=("$package")
+      else
+        name_missing_packages "$package"
+      fi
+    done
+  else
+    packages=("$@")
+  fi
   ((${#packages[@]} > 0)) || return 0
   # Chromium depends on a session bus. apt's default brings systemd, while dbus-x11 has no unit.
   [[ $(planned_packages "${packages[@]}") != *dbus-user-session* ]] || packages+=(dbus-x11)

@@ -37,7 +37,7 @@ class _CloneTest(unittest.TestCase):
         self.config = self.clone / "data/cluster.toml"
         self.config.write_text(PORT.sub(lambda port: str(self.port_for[port[0]]), text), "utf-8")
         self.environment = clean_environment(
-            CAIRN_CONFIG=self.config, CAIRN_TIMEOUT=COMMAND_TIMEOUT,
+            CAIRN_CONFIG=self.config, CAIRN_TIMEOUT=COMMAND_TIMEOUT, CAIRN_TOOLCHAIN="system",
             XDG_STATE_HOME=self.clone / "state")
 
     def shell(self, script):

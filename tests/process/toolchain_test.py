@@ -23,10 +23,11 @@ MOCKS = {
     "sync": "",
     "df": "[[ -e $TOP/full ]] && echo 1 || echo ${FREE:-9000}",
     "dpkg-query": "[[ $INSTALLED && $* != *strace* && $* != *etcd* ]] && echo ii",
-    "apt-cache": "[[ $2 != etcd-client ]] && echo Package: $2",
+    "apt-cache": r"printf 'Package: %s\n' ${@:2} | grep -v etcd-client",
     "apt-get": """case $* in
         indextargets) [[ $NO_LISTS ]] || echo Packages ;;
-        satisfy*) [[ ! $OLD && ! $NO_LISTS ]] ;;
+        update*) rm -f $TOP/outdated ;;
+        satisfy*) [[ ! $OLD && ! $NO_LISTS && ! -e $TOP/outdated ]] ;;
         "install -y"*) echo "apt-get $*" >>$TOP/calls; echo "$ERROR"; [[ ! $ERROR ]] ;;
         esac""",
     "c++": "cat >/dev/null; [[ $HEADERS ]]",
@@ -94,6 +95,10 @@ class ToolchainChoice(_MockSystem):
             with self.subTest(variables):
                 self.assertRegex(self.shell("choose_toolchain; echo $CAIRN_TOOLCHAIN", **variables),
                                  f"^Using .*{route}.*\n{route}\n$")
+
+    def test_outdated_package_lists_are_updated_before_the_choice(self):
+        self.write("outdated")
+        self.assertIn("the system's", self.shell("choose_toolchain", USER_ID="0"))
 
     def test_a_user_at_a_terminal_whom_sudo_refuses_gets_the_private_toolchain(self):
         terminal = os.openpty()
