@@ -133,7 +133,7 @@ class CrashLoop(_CrashLoopCase):
               [ -e {programs}/started ] && exit 9
               touch {programs}/started
             fi
-            exec {PROGRAM} "$@"
+            exec "{PROGRAM}" "$@"
             """
         )
         program.chmod(0o755)

@@ -98,7 +98,8 @@ class RestartLines(ProcessTest):
         cluster.kill()
         for options, is_styled in (("", True), ("--log json", False)):
             console = Console(
-                f"{PROGRAM} server 1 --config {cluster.config} --data {cluster[1].data} {options}",
+                f"'{PROGRAM}' server 1 --config {cluster.config}"
+                f" --data {cluster[1].data} {options}",
                 env=clean_environment(TERM="xterm"))
             try:
                 console.wait("the last line", lambda screen: "recovery 4/4" in screen)

@@ -5,6 +5,7 @@ import os
 import pty
 import re
 import select
+import shlex
 import signal
 import subprocess
 import termios
@@ -15,6 +16,7 @@ from cluster import PATIENCE, PROGRAM, clean_environment, die_with_the_tests, wa
 from load import Shell
 
 LINE = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z node \d (info|warning|error) \S")
+SERVER = f"{shlex.quote(PROGRAM)} server 1"
 
 
 def take_the_terminal():
@@ -200,14 +202,15 @@ class ServerTerminal(ProcessTest):
 
     def test_a_suspended_node_keeps_the_shells_output_and_can_be_killed(self):
         cluster = self.make_cluster(1)
-        job = f"setpriv --pdeathsig KILL {PROGRAM} server 1"
+        job = f"setpriv --pdeathsig KILL {SERVER}"
         # SIGUSR1 makes the node log a line as soon as it continues.
         rounds = 20
         script = (f"set -m; {job}; {'echo suspended; kill -USR1 %1; fg; ' * rounds} echo suspended; kill %1;"
                   " while kill -0 %1 2>/dev/null; do sleep 0.1; done; echo ended")
         terminal = Terminal(cluster, 1, ["bash", "-c", script])
         self.addCleanup(terminal.close)
-        terminal.sees(r"(?s)(?=.*node 1 leads).*belongs to the cluster")
+        # Ctrl-Z must not interrupt a line of the log, so wait for the last line of the start.
+        terminal.sees(r"(?s)(?=.*node 1 leads)(?=.*the cluster key is).*belongs to the cluster")
         terminal.type("x" * 200 + "y")
         terminal.sees(r"xy")
         cursor_up = r"\x1b\[\d+A"
@@ -222,7 +225,7 @@ class ServerTerminal(ProcessTest):
 
     def test_a_node_in_the_background_serves_and_leaves_the_keys_to_the_shell(self):
         cluster = self.make_cluster(1)
-        job = f"setpriv --pdeathsig KILL {PROGRAM} server 1"
+        job = f"setpriv --pdeathsig KILL {SERVER}"
         go_on = cluster.directory / "go-on"
         script = (f"set -m; {job}; bg; echo detached; until [ -e {go_on} ]; do sleep 0.1; done;"
                   " read word; echo shell got $word; fg")
@@ -243,7 +246,7 @@ class ServerTerminal(ProcessTest):
     def test_a_node_started_in_the_background_serves_and_ends_or_gets_a_console(self):
         for ending in ("kill %1; wait", "fg"):
             cluster = self.make_cluster(1)
-            job = f"setpriv --pdeathsig KILL {PROGRAM} server 1"
+            job = f"setpriv --pdeathsig KILL {SERVER}"
             terminal = Terminal(cluster, 1, ["bash", "-c", f"set -m; {job} & read word; {ending}"])
             self.addCleanup(terminal.close)
             terminal.sees(r"node 1 leads")
@@ -260,7 +263,7 @@ class ServerTerminal(ProcessTest):
                 with self.subTest(start=start, ending=ending):
                     cluster = self.make_cluster(1)
                     log = cluster.directory / "out.log"
-                    job = f"setpriv --pdeathsig KILL {PROGRAM} server 1 {start.format(log=log)}"
+                    job = f"setpriv --pdeathsig KILL {SERVER} {start.format(log=log)}"
                     script = f"set -m; {job} echo detached; read word; echo shell got $word; {ending}; echo ended"
                     terminal = Terminal(cluster, 1, ["bash", "-c", script])
                     self.addCleanup(terminal.close)
@@ -276,9 +279,10 @@ class ServerTerminal(ProcessTest):
     def test_a_node_that_outlives_its_launcher_leaves_the_keys_to_the_shell(self):
         cluster = self.make_cluster(1)
         go_on = cluster.directory / "go-on"
-        launcher = (f"{PROGRAM} server 1 </dev/tty >/dev/null 2>&1 & echo pid $!.;"
+        launcher = (f"{SERVER} </dev/tty >/dev/null 2>&1 & echo pid $!.;"
                     f" until [ -e {go_on} ]; do sleep 0.1; done")
-        script = f"set -m; bash -c '{launcher}'; echo detached; read word; echo shell got $word; read word"
+        script = (f"set -m; bash -c {shlex.quote(launcher)}; echo detached;"
+                  " read word; echo shell got $word; read word")
         terminal = Terminal(cluster, 1, ["bash", "-c", script])
         self.addCleanup(terminal.close)
         self.addCleanup(os.kill, int(terminal.sees(r"pid (\d+)\.")[1]), signal.SIGKILL)
@@ -291,7 +295,7 @@ class ServerTerminal(ProcessTest):
 
     def test_the_terminal_gets_back_the_mode_that_it_had_when_the_console_opened(self):
         cluster = self.make_cluster(1)
-        job = f"setpriv --pdeathsig KILL {PROGRAM} server 1"
+        job = f"setpriv --pdeathsig KILL {SERVER}"
         # The node starts while the terminal is raw, as under a shell's own line editor.
         script = f"set -m; stty -icanon -echo; {job} & read word; stty icanon echo; fg; stty -a; read word"
         terminal = Terminal(cluster, 1, ["dash", "-c", script])  # After `fg`, bash would restore the mode itself.
