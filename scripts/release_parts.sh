@@ -75,4 +75,4 @@ done
 i=0
 while read -r command; do
   part "bench-$((++i))" "run_benchmark ${command@Q}" "${sources[@]}" tests/{bench,process} 'scripts/*bench.sh'
-done < <(grep '^    scripts/[a-z_]*bench\.sh' docs/benchmarks.md)
+done < <(grep -E '^    ([A-Z_]+=[^ ]+ )*scripts/[a-z_]*bench\.sh' docs/benchmarks.md)
