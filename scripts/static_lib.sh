@@ -169,10 +169,14 @@ END
 
 # build_static ARCH...: builds and packs the binary of each architecture.
 build_static() {
-  local arch directory version compilers=() files=()
+  local arch directory version architectures=() compilers=() files=()
   for arch in "$@"; do
-    [[ $arch == x86_64 || $arch == aarch64 ]] ||
-      fail "there is no static build for '$arch'. Choose x86_64 or aarch64."
+    case $arch in
+      x86_64 | x86-64 | amd64) arch=x86_64 ;;
+      aarch64 | arm64) arch=aarch64 ;;
+      *) fail "there is no static build for '$arch'. Choose x86_64 or aarch64." ;;
+    esac
+    architectures+=("$arch")
     [[ $arch == "$(uname -m)" ]] || compilers+=("g++-${arch/_/-}-linux-gnu")
   done
   grep -qs '^12\.' /etc/debian_version ||
@@ -182,7 +186,7 @@ build_static() {
   exec 8<"$static_directory"
   flock --nonblock 8 || fail "another static build is running in this clone. Wait until it has finished."
   static_step "Reading Debian's package lists" update_private_lists
-  for arch in "$@"; do
+  for arch in "${architectures[@]}"; do
     directory=$static_directory/$arch
     provide_libraries "$arch"
     static_step "Configuring cairn for $arch" configure_for "$arch" -S "$cairn_root" -B "$directory" \
