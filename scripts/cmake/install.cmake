@@ -15,7 +15,7 @@ function(cairn_install_notices component package)
               RENAME ${CMAKE_MATCH_1} COMPONENT ${component})
     else()
       # Who builds for their own use may do without it. A package is given to others.
-      install(CODE "set(weight WARNING)
+      install(CODE "set(weight STATUS)
                     if(CMAKE_INSTALL_PREFIX MATCHES /_CPack_Packages/)
                       set(weight FATAL_ERROR)
                     endif()
