@@ -43,7 +43,7 @@ UNIT_TESTS = {
 def emulation(binary):
     """Returns a command prefix under which arm64 binaries can be executed directly.
 
-    `cairn dev` and the death tests need that, because they execute their own binary again.
+    `cairn dev` needs that, because it executes its own binary again.
     """
     try:
         run(binary, "--version")
@@ -69,13 +69,12 @@ def check_data(binary):
     move_data([BUILD / "cairn"], [QEMU, binary], nodes=1)
 
 
-def check_unit_tests(binary):
+def check_unit_tests(_binary):
     directory = BUILD / "static/aarch64"
-    prefix = emulation(binary)
     run_visibly("cmake", "--build", directory, "--target", *UNIT_TESTS)
     for name, selection in UNIT_TESTS.items():
         print(name, flush=True)
-        run_visibly(*prefix, directory / "tests" / name, f"--gtest_filter={selection}",
+        run_visibly(QEMU, directory / "tests" / name, f"--gtest_filter={selection}",
                     "--gtest_brief=1")
 
 
