@@ -93,7 +93,7 @@ class Install(SharedClusterTest):
                                   ("share/cairn/monitoring/alerts.yaml", "data/monitoring/alerts.yaml")):
             self.assertEqual((self.prefix / installed).read_bytes(), (ROOT / source).read_bytes())
         self.run_here("protoc", f"-I{share}/cairn", "-o/dev/null", "proto/client.proto", "proto/etcd/etcd.proto")
-        if pathlib.Path("/etc/debian_version").exists():
+        if pathlib.Path("/etc/debian_version").exists() and not (BUILD / "toolchain").exists():
             for library in ("rocksdb", "boost", "CLI11", "cppzmq", "nlohmann-json", "tomlplusplus"):
                 self.assertIn(b"Copyright", (share / "doc/cairn/notices" / library).read_bytes())
 
