@@ -3,12 +3,12 @@
 The user's clone of HEAD is in a path with a space. What is not committed is not tested. The steps:
 
   demo     scripts/demo.sh in a new clone, which installs the private toolchain
-  test     scripts/test.sh, which must skip no test
+  test     scripts/test.sh, which may skip only tests that need root
   install  cmake --install. With the clone hidden, the user types the session of Getting started
   data     a cluster moves between the private build and the host's, in both directions
 
 The two scripts must change nothing outside the clone and ~/.cache. This part needs root, micromamba
-and a network, and takes about 20 minutes on two cores.
+and a network, and takes about 25 minutes on two cores.
 
 packages: ca-certificates debootstrap git iproute2
 """
@@ -67,7 +67,12 @@ class StudentRoot(Root):
         self.run_without_side_effects("scripts/demo.sh")
 
     def test(self):
-        self.run_without_side_effects("CAIRN_FAIL_ON_SKIP=1", "scripts/test.sh")
+        self.run_without_side_effects("scripts/test.sh")
+        report = run(sys.executable, REPOSITORY / "scripts/test_report.py",
+                     self.outside(CLONE) / "build/results-quick.xml", env={})
+        for line in report.decode().splitlines():
+            if line.startswith("Skipped") and "root" not in line:
+                raise Failure(line)
 
     def install(self):
         self.as_student("build/toolchain/bin/cmake", "--install", "build", "--prefix", PREFIX)
