@@ -42,7 +42,8 @@ struct SocketBounds {
 /// messages, so progress is read from the kernel's counters. Thread-safe.
 class ConnectionWatch {
  public:
-  /// Watches a socket that has not connected yet.
+  /// Watches a socket that has not connected yet. Stop the socket's monitor before you destroy the
+  /// watch: an event without a receiver blocks ZeroMQ's thread.
   ConnectionWatch(zmq::context_t& context, zmq::socket_t& socket);
 
   enum class Refusal : std::uint8_t {

@@ -129,6 +129,7 @@ TEST_F(CurveTest, NobodyElseSendsAMessageAndEachLearnsWhy) {
     EXPECT_EQ(refusal, expected);
     EXPECT_FALSE(EventsOf(socket).can_send);
     EXPECT_EQ(denied_, before + 1);
+    zmq_socket_monitor(socket.handle(), nullptr, 0);
   }
   EXPECT_EQ(heard_, "");
 }
@@ -143,6 +144,7 @@ TEST_F(CurveTest, APortWithoutKeysIsNoticed) {
     return refusal != ConnectionWatch::Refusal::kNone;
   }));
   EXPECT_EQ(refusal, ConnectionWatch::Refusal::kNoKeys);
+  zmq_socket_monitor(socket.handle(), nullptr, 0);
 }
 
 TEST_F(CurveTest, WhileKeysAreIntroducedBothKindsOfLinksWork) {
