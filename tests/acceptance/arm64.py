@@ -20,10 +20,10 @@ from lib.roots import Failure, attempt, run
 from lib.static_binary import BUILD, binary_for, package, run_process_tests, run_visibly
 
 QEMU = "/usr/bin/qemu-aarch64"
-# Each process takes long to start under QEMU, so there is one test for each feature.
+# Each process takes long to start under QEMU, so there are few tests for each feature.
 PROCESS_TESTS = (
     "failover_test.Failover.test_a_killed_leader_loses_nothing_acknowledged",
-    "console_test.Ends.test_e_and_sigterm_end_a_server_cleanly",
+    "console_test.Ends",
     "page_test.RecoveryOverHttp.test_a_crash_is_streamed_and_dev_reads_the_disk",
     "certificates_test.Certificates.test_a_certificate_has_the_rights_and_the_name_of_its_client",
     "addresses_test.Addresses.test_clients_reach_a_name_whatever_addresses_it_has",

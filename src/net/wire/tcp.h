@@ -24,7 +24,8 @@ struct TcpCounters {
   std::uint64_t acknowledged = 0;  ///< Bytes that the other side's kernel has confirmed.
   std::uint32_t round_trip = 0;    ///< Microseconds.
 };
-/// Returns the kernel's counters for a connection, or zeros if `fd` is no connection.
+/// Returns the kernel's counters for a connection, or zeros if `fd` is no connection or the system has
+/// no counters, as under qemu-user.
 [[nodiscard]] TcpCounters CountersOf(int fd);
 /// The kernel queues little unsent data for the connection, so that the caller can count the rest.
 void QueueLittle(int fd);

@@ -164,6 +164,10 @@ void ConnectionWatch::Tick() {
   const TcpCounters before = std::exchange(counted_, CountersOf(fd_));
   if (!is_open_ || counted_.received != before.received) {
     silent_ticks_ = 0;
+  } else if (silent_ticks_ >= kMostSilentTicks && counted_.received == 0) {
+    // Not even the handshake was counted, so this system has no counters. TCP's timeouts must do.
+    TuneConnection(silent.get());
+    silent_ticks_ = 0;
   } else if (silent_ticks_ >= kMostSilentTicks) {
     (void)::shutdown(silent.get(), SHUT_RDWR);
   }
