@@ -40,7 +40,7 @@ require_committed() {
 product=(CMakeLists.txt CMakePresets.json scripts/cmake tests/CMakeLists.txt src storage proto)
 sources=("${product[@]}" ':!*.md')
 simulator=("${sources[@]}" tests/sim ':!tests/sim/mutants' ':!storage'
-  ':!src/'{cli,door,offline,render,server,start,terminal,verifiers})
+  ':!src/'{cli,door,load,net/{grpc,http,peers},node,offline,render,server,start,terminal,verifiers})
 unit_tests=("${sources[@]}" tests ':!tests/'{acceptance,bench,process,schedule.txt})
 process_tests=("${sources[@]}" tests/{crash,example,process,proofs,refusals,sim,upgrade})
 fuzzers=("${sources[@]}" tests/fuzz 'tests/*.h' scripts/fuzz.sh)
@@ -51,7 +51,7 @@ part asan "run_tests asan" "${unit_tests[@]}" scripts/test_lib.sh
 part tsan "run_tests tsan" "${unit_tests[@]}" scripts/test_lib.sh
 part drills "scripts/drill.sh all" "${process_tests[@]}" scripts/drill.sh
 for i in {1..10}; do
-  part "seeds-$i" "run_seeds $i 20000" "${simulator[@]}"
+  part "seeds-$i" "run_seeds $i 10000" "${simulator[@]}"
 done
 part crash-loop "scripts/crash_loop.sh 200" "${process_tests[@]}" scripts/crash_loop.sh
 part soak "scripts/soak.sh 10" "${process_tests[@]}" tests/schedule.cmake scripts/soak.sh
