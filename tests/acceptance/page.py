@@ -51,7 +51,7 @@ class AtThePage(unittest.TestCase):
         self.dev = subprocess.Popen(
             [PROGRAM, "dev", folder.name, "--port", str(self.ports[15])],
             stdin=subprocess.PIPE,
-            stdout=open(self.config.parent / "out", "wb"),
+            stdout=self.enterContext(open(self.config.parent / "out", "wb")),
             stderr=subprocess.STDOUT,
             env=clean_environment(),
             preexec_fn=die_with_the_tests,

@@ -27,7 +27,7 @@ from webdriver import Browser  # noqa: E402
 MARKUP = "<img src=x onerror=alert(1)>"
 # These genuine files get no green tick, and neither does a receipt without an outcome.
 LIMITED = ("an outcome without a change", "entries without values", "a part of a range",
-           "changes without values", "a part of a span")
+           "changes without values", "an empty span", "a part of a span")
 FIELDS = {"head": "#head", "continues": "#continues", "accept-recovery": "#recoveries",
           "max-age": "[name=maxAge]", "append-only": "[name=appendOnly]"}
 
