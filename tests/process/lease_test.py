@@ -12,6 +12,7 @@ import time
 
 from case import ProcessTest
 from cluster import PROGRAM, clean_environment, die_with_the_tests, wait_until
+from tools import require_permitted
 
 
 def parent_of(process):
@@ -255,3 +256,10 @@ class LockedCommands(ProcessTest):
         wait_until("it works", self.note.read_text)
         self.assertEqual(self.cluster.cairn("del", "L/", "--prefix").code, 0)
         self.assertEqual(holder.wait(60), 4)
+
+    def test_only_a_system_without_subreapers_gets_a_warning(self):
+        emulator = [*require_permitted("strace", "-D"), "-o", os.devnull,
+                    "-e", "inject=prctl:error=EINVAL"]
+        for wrap, warns in (([], False), (emulator, True)):
+            done = self.cluster.cairn("lock", "L", "--", "true", wrap=wrap)
+            self.assertEqual((done.code, "may outlive the lock" in done.err), (0, warns), done)

@@ -51,6 +51,10 @@ int RunLock(const LockCommand& lock, client::Client* client, const Streams& stre
     const auto child = SupervisedCommand::Start(lock.command, lease.LostAt(), lease.Grace());
     status = child.status();
     if (child.ok()) {
+      if (!child.value().adopts_orphans()) {
+        *streams.err << "cairn lock: warning: this system can't track orphaned processes, so the "
+                        "command's children may outlive the lock. Run cairn without emulation.\n";
+      }
       const int code = Attend(child.value(), &lease, streams);
       lease.End();
       return code;

@@ -142,8 +142,9 @@ Result<SupervisedCommand> SupervisedCommand::Start(const std::vector<std::string
   started.is_unattended_ = output >= 0;
   started.shared_.reset(new (memory) Shared{deadline, false, 0, false},
                         [](Shared* shared) { ::munmap(shared, sizeof(Shared)); });
-  ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // in case the supervisor is killed
-  std::signal(SIGCHLD, SIG_DFL);       // If it is ignored, exit codes are lost.
+  // This process takes over if the supervisor is killed.
+  started.adopts_orphans_ = ::prctl(PR_SET_CHILD_SUBREAPER, 1) == 0;
+  std::signal(SIGCHLD, SIG_DFL);  // If it is ignored, exit codes are lost.
   const pid_t parent = ::getpid();
   // Only the group of this process may read its terminal, as ssh and sudo do whatever their input is.
   const pid_t group = !started.is_unattended_ && HasATerminal() ? ::getpgrp() : 0;

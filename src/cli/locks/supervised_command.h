@@ -28,6 +28,9 @@ class SupervisedCommand {
   static Result<SupervisedCommand> Start(const std::vector<std::string>& command, Micros deadline,
                                          Micros grace, int output = -1);
 
+  /// False if the system has no subreapers, as under qemu-user. A descendant whose parent has exited
+  /// then escapes supervision.
+  [[nodiscard]] bool adopts_orphans() const { return adopts_orphans_; }
   /// No effect once the command is overdue.
   void SetDeadline(Micros deadline) const;
   /// Whether the deadline has come before the end of the command.
@@ -47,6 +50,7 @@ class SupervisedCommand {
   pid_t supervisor_ = 0;
   Micros grace_ = 0;
   bool is_unattended_ = false;
+  bool adopts_orphans_ = false;
 };
 
 }  // namespace cairn::cli
