@@ -47,7 +47,8 @@ Result<FileDescriptor> TakeLock(const std::string& path, bool may_be_read_only) 
   if (!file.valid()) {
     return SystemError("open", lock, errno, kElsewhere);
   }
-  if (::flock(file.get(), LOCK_EX | LOCK_NB) != 0) {
+  // NFS grants an exclusive lock only to a writer. A shared lock also excludes a node.
+  if (::flock(file.get(), (writable ? LOCK_EX : LOCK_SH) | LOCK_NB) != 0) {
     return errno == EWOULDBLOCK ? Locked(path, lock) : SystemError("lock", lock, errno);
   }
   if (writable) {
