@@ -58,6 +58,7 @@ class ConnectionWatch {
   /// Pings do not count. Returns nothing while the connection is refused or lost.
   [[nodiscard]] std::optional<Micros> ProgressAt();
   /// Ends a connection that has been silent for 3.5 s; ZeroMQ then reconnects. Call it twice a second.
+  /// Without TCP counters, it enables TCP's timeouts instead.
   void Tick();
 
  private:
