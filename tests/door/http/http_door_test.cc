@@ -259,7 +259,8 @@ TEST_F(HttpDoorTest, AViewerThatDoesNotReadLosesItsStreamAndNobodyWaitsForIt) {
       if (piece.ends_with("<end>")) {
         return false;
       }
-      read += static_cast<std::size_t>(std::ranges::count(piece, 'Z'));
+      // Counting each byte is so slow under TSan that the door would drop this viewer too.
+      read += piece.rfind('Z') + 1 - piece.find('Z');
     }
     return true;
   };
