@@ -8,7 +8,7 @@ import shutil
 import time
 
 from case import report_of, steady_leader
-from cluster import PATIENCE, Node, clean_environment, run_cairn, wait_until
+from cluster import PATIENCE, Node, NotServed, clean_environment, run_cairn, wait_until
 from mixed_cluster import Client
 from old_client import OldClient
 from readmission_test import incarnation
@@ -186,9 +186,15 @@ class Story:
         self.await_puts()
 
     def new_status(self, field):
-        """The values that the nodes report."""
-        nodes = self.cluster.ok("status", "--json", "--timeout", "30", kind="new").json["nodes"]
-        return {node[field] for node in nodes}
+        """The values that the nodes report. Waits for an election to end."""
+        def read_nodes():
+            done = self.cluster.cairn("status", "--json", "--timeout", "30", kind="new")
+            if done.code == 4:
+                raise NotServed(done)
+            assert done.code == 0, done
+            return done.json["nodes"]
+
+        return {node[field] for node in wait_until("the cluster serves", read_nodes)}
 
     def versions(self):
         return self.new_status("cluster_version")
