@@ -47,7 +47,7 @@ for ((i = 0; i < $(nproc); ++i)); do worker "$i" & done
 while [[ -n $(jobs -rp) ]]; do
   printf '\r%d of %d minutes: %d seeds held, %d virtual minutes, %d faults ' \
     $((SECONDS / 60)) "$minutes" "$(sum runs)" $(($(sum virtual) / 60)) "$(sum faults)"
-  sleep 2
+  if [[ -t 1 ]]; then sleep 2; else echo && sleep 30; fi
 done
 echo
 
