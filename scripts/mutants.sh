@@ -21,9 +21,11 @@ mkdir -p "$tree"
 # Don't preserve modification times: objects that an earlier run compiled from its last mutant would
 # be newer than the sources.
 cp -R CMakeLists.txt scripts src storage proto tests "$tree/"
-# A mutant changes one source, so only that one is compiled anew.
-cmake -S "$tree" -B build/mutants/out -G Ninja -DCMAKE_BUILD_TYPE=Release \
-  -DCMAKE_UNITY_BUILD=OFF >build/mutants/configure.log ||
+# The patched sources stay out of the unity build, so that a mutant recompiles only one of them.
+sed -n 's|^+++ b/\(.*\.cc\)$|set_property(SOURCE \1 PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)|p' \
+  tests/sim/mutants/*.patch >"$tree/patched.cmake"
+cmake -S "$tree" -B build/mutants/out -G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_UNITY_BUILD=ON \
+  -DCMAKE_PROJECT_INCLUDE="$tree/patched.cmake" >build/mutants/configure.log ||
   fail "cmake could not configure the tree of the mutants; see build/mutants/configure.log."
 build() { cmake --build build/mutants/out --target "$1" >build/mutants/build.log 2>&1; }
 build cairn-sim || fail "the simulator does not compile; see build/mutants/build.log."
