@@ -10,7 +10,7 @@ import meter
 from cairn_system import Cairn
 from etcd_system import Etcd
 from parts import Turns
-from system import BenchError, clean_environment, die_with_the_tests, run
+from system import PATIENCE, BenchError, clean_environment, die_with_the_tests, run, wait_until
 
 NODES = 3
 CLIENTS = 16
@@ -18,6 +18,8 @@ PREFIX = "bench-"
 # The small store has this share of the keys. Its figures show whether memory grows with the store.
 SMALL_SHARE = 10
 SAMPLE_SECONDS = 0.005
+# etcd gives this answer after 7 s, but still applies the request.
+ETCD_TIMEOUT = "etcdserver: request timed out"
 
 
 def bulk_seconds(bench):
@@ -115,9 +117,26 @@ def restore(_, system, file, __):
     return {**slowest, "until_served": round(slowest["seconds"] + started, 3)}
 
 
-def delete(_, system, __, keys):
+def _is_empty(system):
+    try:
+        return system.count(PREFIX) == 0
+    except BenchError as error:
+        if ETCD_TIMEOUT not in str(error):
+            raise
+        return False
+
+
+def delete(bench, system, _, keys):
     """It follows a restore: the nodes have just started, so their longest turn is of the delete."""
-    found = watched(system.delete_words(PREFIX), system)
+    began = time.monotonic()
+    try:
+        found = watched(system.delete_words(PREFIX), system)
+    except BenchError as error:
+        if ETCD_TIMEOUT not in str(error):
+            raise
+        bench.say("etcd reported a timeout; waiting until the keys are gone")
+        wait_until("etcd has deleted the keys", lambda: _is_empty(system), PATIENCE)
+        found = {"seconds": round(time.monotonic() - began, 3), "timed_out": True}
     if left := system.count(PREFIX):
         raise BenchError(f"the delete left {left:,} of {keys:,} keys")
     return {**found, "longest_turn_us": system.longest_turn()}
