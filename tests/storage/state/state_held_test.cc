@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <condition_variable>
 #include <mutex>
 
@@ -25,7 +26,9 @@ class Gate {
   }
   void WaitForSomebody() {
     std::unique_lock<std::mutex> lock(mutex_);
-    moved_.wait(lock, [this] { return passed_ > change_; });
+    EXPECT_TRUE(
+        moved_.wait_for(lock, std::chrono::minutes(2), [this] { return passed_ > change_; }))
+        << "the writer made only " << passed_ << " changes";
   }
   void Open() {
     const std::lock_guard<std::mutex> lock(mutex_);
@@ -87,7 +90,12 @@ int UseWhileHeldAt(int change, std::size_t value_bytes) {
   }
   EXPECT_TRUE(life.state().Flush().ok());
   Gate gate(change);
-  life.disk().BeforeEach([&gate](const std::string& /*operation*/) { gate.Pass(); });
+  life.disk().BeforeEach([&gate](const std::string& operation) {
+    // RocksDB deletes its first manifest in the background, in rare runs as late as this.
+    if (!operation.starts_with("delete MANIFEST")) {
+      gate.Pass();
+    }
+  });
   life.state().Put("frozen", "frozen");
   life.state().Put("both", "frozen");
   life.state().Erase("frozen away");
