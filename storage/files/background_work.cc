@@ -18,6 +18,9 @@ struct ErrorReporter final : rocksdb::EventListener {
     if (reason == Reason::kWriteCallback || reason == Reason::kMemTable) {
       return;  // The caller of the write reports these.
     }
+    if (error->IsShutdownInProgress()) {
+      return;  // A close has cancelled a flush, whose data is still in the log.
+    }
     ++count;
     if (const auto write = log.load()) {
       write("a flush or compaction of RocksDB failed: \"" + error->ToString() +

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "rocksdb/listener.h"
+#include "rocksdb/options.h"
 #include "storage/files/files.h"
 #include "tests/storage/await_rocksdb.h"
 #include "tests/storage/chains.h"
@@ -29,6 +31,15 @@ TEST(BackgroundWorkTest, AFailedCompactionOfTheLedgerIsLoggedAndCounted) {
   SetBackgroundErrorLog(nullptr);
   EXPECT_EQ(BackgroundErrorCount(), before + 1);
   EXPECT_NE(logged.find(dir.Sub("ledger")), std::string::npos) << logged;
+}
+
+TEST(BackgroundWorkTest, AFlushThatACloseCancelsIsNoError) {
+  rocksdb::DBOptions options;
+  SetUpBackgroundWork(&options);
+  const std::uint64_t before = BackgroundErrorCount();
+  rocksdb::Status cancelled = rocksdb::Status::ShutdownInProgress("Database shutdown");
+  options.listeners.back()->OnBackgroundError(rocksdb::BackgroundErrorReason::kFlush, &cancelled);
+  EXPECT_EQ(BackgroundErrorCount(), before);
 }
 
 }  // namespace
