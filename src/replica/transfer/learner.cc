@@ -7,6 +7,21 @@
 #include "replica/transfer/rules.h"
 
 namespace cairn::replica {
+namespace {
+
+/// Returns the blocks up to `last` that fit into one message: a hole is filled from its upper end.
+std::vector<BlockPtr> UpperEnd(const paxos::Log& log, Slot last, std::size_t max_blocks) {
+  Slot first = last;
+  std::size_t bytes = log.At(last)->encoded.size();
+  for (; last - first + 1 < max_blocks; --first) {
+    if (bytes += log.At(first - 1)->encoded.size(); bytes > kMaxCatchUpBytes) {
+      break;
+    }
+  }
+  return log.Part(first, last, max_blocks, kMaxCatchUpBytes);
+}
+
+}  // namespace
 
 Learner::Learner(Core& core, const Disks& disks, const Recovered& recovered,
                  std::function<void()> on_overruled)
@@ -143,11 +158,10 @@ void Learner::Serve(const ServeBlocks& serve) {
   const paxos::Log& log = core_.log();
   if (serve.from >= log.first()) {
     const std::size_t most = std::min(core_.options.catch_up_blocks, serve.last - serve.from + 1);
-    core_.Send(
-        serve.to,
-        paxos::Blocks{serve.by_hash ? log.Part(serve.from, serve.last, most, kMaxCatchUpBytes)
-                                    : log.DecidedFrom(serve.from, most, kMaxCatchUpBytes),
-                      serve.decided, serve.by_hash});
+    core_.Send(serve.to,
+               paxos::Blocks{serve.by_hash ? UpperEnd(log, serve.last, most)
+                                           : log.DecidedFrom(serve.from, most, kMaxCatchUpBytes),
+                             serve.decided, serve.by_hash});
   } else if (serve.by_hash && serve.last > core_.machine->applied()) {
     // A hole is filled from its upper end, and this block may not be on the disk yet.
     core_.Send(serve.to, paxos::Blocks{{log.At(serve.last)}, serve.decided, serve.by_hash});

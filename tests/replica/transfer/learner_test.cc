@@ -40,6 +40,14 @@ TEST(LearnerTest, BlocksThatOthersHaveHadForAWhileAreFetchedAndLearned) {
   EXPECT_FALSE(pupil.learner.busy());
 }
 
+TEST(LearnerTest, ARepairGetsTheUpperEndOfARangeThatExceedsAMessage) {
+  Pupil pupil({.chain = paxos::Grow(paxos::Chain(3), 5, std::string(100'000, 'x')), .decided = 3});
+  pupil.learner.OnFetch(2, {.from = 3, .last = 8, .by_hash = true});
+  const auto blocks = pupil.node.TakeSaid<paxos::Blocks>(2).at(0).blocks;
+  ASSERT_EQ(blocks.size(), 2U);
+  EXPECT_EQ(blocks.back()->slot(), 8U);
+}
+
 TEST(LearnerTest, ALeaderAsksForNothing) {
   Pupil pupil;
   pupil.node.Lead();
