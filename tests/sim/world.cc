@@ -342,7 +342,11 @@ std::optional<paxos::Blocks> World::ReadBlocks(NodeId id, const replica::ServeBl
   paxos::Blocks blocks{{}, serve.decided, serve.by_hash};
   std::size_t bytes = 0;
   for (Slot i = 0; i < count && !disk.IsRotten(slot(i)); ++i) {
-    bytes += blocks.blocks.emplace_back(disk.Read(slot(i)))->encoded.size();
+    BlockPtr block = disk.Read(slot(i));
+    if (i > 0 && bytes + block->encoded.size() > kMaxCatchUpBytes) {
+      break;
+    }
+    bytes += blocks.blocks.emplace_back(std::move(block))->encoded.size();
   }
   std::ranges::sort(blocks.blocks, {}, &Block::slot);
   node.worked += options_.labour.Read(blocks.blocks.size(), bytes);

@@ -3,16 +3,21 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/limits.h"
+
 namespace cairn::replica {
 namespace {
 
-/// Pieces that are being fetched or wait for earlier ones. This bounds the memory.
+/// A piece is requested only while it is among the first so many. An answer is one message, so this
+/// bounds the memory.
 constexpr std::size_t kMaxPieces = 8;
 /// Pieces asked of one peer at a time: the next is in transit while this node learns one.
 constexpr std::size_t kMaxAPeer = 2;
 /// After learning blocks for some time, the node asks for no more for kRest times as long. The
 /// cluster's writes go on meanwhile, and share this machine, or the sources' disks, with catch-up.
 constexpr Micros kRest = 3;
+/// It rests only while it learns this many times as fast as the chain grows.
+constexpr Slot kMinSpeedRatio = 2;
 
 /// The last slot that any source knows as decided.
 Slot EndOf(const std::vector<CatchUp::Source>& sources) {
@@ -23,6 +28,15 @@ Slot EndOf(const std::vector<CatchUp::Source>& sources) {
   return end;
 }
 
+/// Estimates how many blocks like these fit into a message, with a margin for larger ones.
+std::size_t BlocksPerMessage(const std::vector<BlockPtr>& blocks) {
+  std::size_t bytes = 1;
+  for (const BlockPtr& block : blocks) {
+    bytes += block->encoded.size();
+  }
+  return std::max<std::size_t>(blocks.size() * (kMaxCatchUpBytes / 8 * 7) / bytes, 1);
+}
+
 }  // namespace
 
 void CatchUp::Forget(Slot decided) {
@@ -31,8 +45,31 @@ void CatchUp::Forget(Slot decided) {
   }
 }
 
+void CatchUp::SplitAfter(Slot last, Piece* piece) {
+  if (last < piece->last) {
+    pieces_[last + 1].last = std::exchange(piece->last, last);
+  }
+}
+
+bool CatchUp::IsResting(Slot decided, Slot end, Micros now) const {
+  const Slot growth = end - std::min(end, end_at_start_);
+  const bool is_gaining = decided >= decided_at_start_ + (kMinSpeedRatio * growth);
+  return is_gaining && end > decided + piece_blocks_ && (busy_since_ != 0 || now < rest_until_);
+}
+
 void CatchUp::Plan(Slot decided, const std::vector<Source>& sources) {
   const Slot end = EndOf(sources);
+  // The comparison of speeds restarts now and then, because block sizes and the load change.
+  if (pieces_.empty() || decided >= decided_at_start_ + (kMaxPieces * piece_blocks_)) {
+    decided_at_start_ = decided;
+    end_at_start_ = end;
+  }
+  if (const auto front = pieces_.begin(); busy() && front->first <= decided &&
+                                          front->second.asked == 0 &&
+                                          front->second.blocks.empty()) {
+    SplitAfter(decided, &front->second);  // Its first blocks came another way.
+    Forget(decided);
+  }
   Slot next = pieces_.empty() ? decided + 1 : pieces_.rbegin()->second.last + 1;
   while (pieces_.size() < kMaxPieces && next <= end) {
     const Slot last = next + piece_blocks_ - 1;
@@ -55,7 +92,7 @@ std::vector<NodeId> CatchUp::Able(Slot first, const Piece& piece,
   // Prefer a peer that has the whole piece, and a follower to the leader. A peer that has only a
   // part will do: after a restart a node may know fewer blocks as decided than when the piece was
   // planned, and then perhaps no node has all of it.
-  for (const Slot needed : {piece.last, first}) {
+  for (const Slot needed : {std::min(piece.last, first + blocks_per_message_ - 1), first}) {
     for (const bool leads : {false, true}) {
       for (const Source& source : sources) {
         if (source.decided >= needed && source.leads == leads &&
@@ -76,15 +113,15 @@ std::vector<CatchUp::Question> CatchUp::Ask(Slot decided, const std::vector<Sour
   Forget(decided);
   Plan(decided, sources);
   std::vector<Question> questions;
-  const bool nearly_there = EndOf(sources) <= decided + piece_blocks_;
-  if (!nearly_there && (busy_since_ != 0 || now < rest_until_)) {
+  if (IsResting(decided, EndOf(sources), now)) {
     return questions;
   }
+  std::size_t position = 0;
   for (auto& [first, piece] : pieces_) {
     if (piece.asked != 0 && now >= arrivals.Since(piece.asked, piece.asked_at) + patience_) {
       piece.not_from.insert(std::exchange(piece.asked, 0));
     }
-    if (piece.asked != 0 || !piece.blocks.empty()) {
+    if (++position > kMaxPieces || piece.asked != 0 || !piece.blocks.empty()) {
       continue;
     }
     const std::vector<NodeId> able = Able(first, piece, sources);
@@ -95,6 +132,7 @@ std::vector<CatchUp::Question> CatchUp::Ask(Slot decided, const std::vector<Sour
     const NodeId idlest =
         *std::ranges::min_element(able, {}, [&](NodeId node) { return AskedOf(node); });
     if (AskedOf(idlest) < kMaxAPeer) {
+      SplitAfter(first + blocks_per_message_ - 1, &piece);
       piece.asked = idlest;
       piece.asked_at = now;
       questions.push_back({idlest, {first, piece.last}});
@@ -122,11 +160,8 @@ bool CatchUp::Take(NodeId from, const std::vector<BlockPtr>& blocks, Micros now)
     return false;
   }
   Piece& piece = found->second;
-  const Slot last = blocks.back()->slot();
-  if (last < piece.last) {
-    pieces_[last + 1] = {piece.last, 0, 0, {}, {}};  // the rest did not fit into a message
-    piece.last = last;
-  }
+  SplitAfter(blocks.back()->slot(), &piece);  // the rest did not fit into a message
+  blocks_per_message_ = BlocksPerMessage(blocks);
   piece.asked = 0;
   piece.not_from = {from};
   piece.blocks = blocks;

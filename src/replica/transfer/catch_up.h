@@ -2,7 +2,7 @@
 // Catch-up: fetches the decided blocks that this node missed. It asks several peers at once for
 // pieces of the chain and learns the pieces in order. It passes over a peer that does not answer in
 // time, and asks the leader only if no other node has the blocks, because the leader has other
-// work. It rests after learning blocks, so that the cluster's writes go on.
+// work. It rests after learning blocks, so that the cluster's writes go on, unless they would outrun it.
 
 #include <map>
 #include <set>
@@ -16,7 +16,7 @@ namespace cairn::replica {
 
 class CatchUp {
  public:
-  /// `piece_blocks`: blocks in a piece, at least one. `patience`: a peer's time to answer.
+  /// `piece_blocks`: most blocks in a piece, at least one. `patience`: a peer's time to answer.
   CatchUp(std::size_t piece_blocks, Micros patience)
       : piece_blocks_(piece_blocks), patience_(patience) {
     CAIRN_CHECK(piece_blocks > 0, "a piece of the chain has blocks");
@@ -62,6 +62,9 @@ class CatchUp {
     std::vector<BlockPtr> blocks;
   };
   void Forget(Slot decided);
+  /// Moves the slots after `last`, if the piece has any, into a new piece.
+  void SplitAfter(Slot last, Piece* piece);
+  [[nodiscard]] bool IsResting(Slot decided, Slot end, Micros now) const;
   void Plan(Slot decided, const std::vector<Source>& sources);
   [[nodiscard]] std::vector<NodeId> Able(Slot first, const Piece& piece,
                                          const std::vector<Source>& sources) const;
@@ -72,6 +75,11 @@ class CatchUp {
   std::map<Slot, Piece> pieces_;  // by first slot; without gaps or overlaps
   Micros busy_since_ = 0;         // since when it has been learning blocks; 0: it is not
   Micros rest_until_ = 0;         // no new requests before this time
+
+  std::size_t blocks_per_message_ = piece_blocks_;  // estimated from the last answer
+  // This node's and the sources' last decided slots when the comparison of their speeds began.
+  Slot decided_at_start_ = 0;
+  Slot end_at_start_ = 0;
 };
 
 }  // namespace cairn::replica

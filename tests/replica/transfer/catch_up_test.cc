@@ -158,6 +158,36 @@ TEST_F(CatchUpTest, WhatWasLearnedElsewhereIsAskedForNoMore) {
   EXPECT_EQ(questions_.front().fetch.from, 51U);
 }
 
+TEST_F(CatchUpTest, ARetrySkipsBlocksThatCameAnotherWay) {
+  const Sources sources = {{3, 90, false}};
+  Ask(1, sources, 0);
+  Answer(3, 1);
+  LearnAll();
+  Ask(4, sources, 1);
+  EXPECT_EQ(questions_.at(0).fetch.from, 5U);
+}
+
+TEST_F(CatchUpTest, RestsOnlyWhileItLearnsTwiceAsFastAsTheChainGrows) {
+  Ask(1, {{3, 90, false}}, 0);
+  Answer(3, 1000, 50);
+  LearnAll();
+  ASSERT_EQ(decided_, 9U);
+  EXPECT_TRUE(Ask(decided_, {{3, 94, false}}, 60).empty());
+  EXPECT_FALSE(Ask(decided_, {{3, 95, false}}, 60).empty());
+}
+
+TEST_F(CatchUpTest, EarlyProgressDoesNotExcuseFallingBehindLater) {
+  Ask(1, {{3, 90, false}}, 0);
+  Ask(20, {{3, 90, false}}, 0);
+  questions_.clear();
+  Ask(41, {{3, 90, false}}, 0);
+  Answer(3, 1000, 50);
+  decided_ = 41;
+  LearnAll();
+  ASSERT_EQ(decided_, 49U);
+  EXPECT_FALSE(Ask(decided_, {{3, 99, false}}, 60).empty());
+}
+
 TEST_F(CatchUpTest, UnaskedBlocksAreNotKept) {
   EXPECT_FALSE(catch_up_.Take(3, paxos::Part(chain_, 40, 50), 0));
   EXPECT_FALSE(catch_up_.Take(3, {}, 0));
