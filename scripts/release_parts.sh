@@ -68,9 +68,15 @@ for file in tests/acceptance/*.py; do
   command="scripts/acceptance.sh $name"
   case $name in
     container | manual) files+=(docs/use .dockerignore) ;;
-    debian | private | newest) files=(.) command="require_committed; $command" ;;
+    debian | private | newest) files=(. ':!docs/benchmarks.md') command="require_committed; $command" ;;
   esac
-  part "acceptance-$name" "$command" "${files[@]}"
+  if [[ $name == debian ]]; then
+    for option in --system={bookworm,trixie} --steps=data; do
+      part "acceptance-debian-${option#*=}" "$command $option" "${files[@]}"
+    done
+  else
+    part "acceptance-$name" "$command" "${files[@]}"
+  fi
 done
 i=0
 while read -r command; do
