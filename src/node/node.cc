@@ -517,7 +517,7 @@ std::vector<std::string> Node::Notes() const {
   if (longest_turn_ > kLongTurn) {
     notes.push_back(fmt::format(
         "the longest turn of its loop took {} ms of processor time; the target is {} ms",
-        longest_turn_ / 1000, kLongTurn / 1000));
+        (longest_turn_ + 999) / 1000, kLongTurn / 1000));
   }
   return notes;
 }
