@@ -303,6 +303,10 @@ class PruningOfFullDisks(Writes, ProcessTest):
     def test_a_checkpoint_that_has_no_room_is_given_up_and_deletes_nothing(self):
         self.form(1)
         self.write(20, 1_000_000, keys=20)
+        # After the fill, 16 MiB remain: enough for the second overlay, but not for both.
+        state = self.cluster[1].data / "state"
+        wait_until("the first overlay is written",
+                   lambda: sum(file.stat().st_size for file in state.glob("*.blob")) > 12e6)
         self.fill(RESERVE // 2 + 16 * MIB)
         order = self.cluster.start_client("prune", "--yes", *TIMEOUT)
         self.cluster[1].says("could not take the checkpoint .* has no space")
