@@ -91,12 +91,12 @@ func fail(format string, values ...interface{}) {
 func keyOf(number int) string { return fmt.Sprintf("bench-%010d", number) }
 
 // connect makes a connection of its own to one endpoint; it stands when this returns.
-func connect(endpoint string) (*clientv3.Client, error) {
+func connect(endpoint string, timeout time.Duration) (*clientv3.Client, error) {
 	client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, DialTimeout: 5 * time.Second})
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	if _, err = client.Get(ctx, "no such key", clientv3.WithSerializable()); err != nil {
 		client.Close()
@@ -105,8 +105,9 @@ func connect(endpoint string) (*clientv3.Client, error) {
 	return client, nil
 }
 
+// mustConnect waits long, because an etcd member answers no read while it defragments.
 func mustConnect(endpoint string) *clientv3.Client {
-	client, err := connect(endpoint)
+	client, err := connect(endpoint, time.Minute)
 	if err != nil {
 		fail("no connection to %s: %v; is that node up?", endpoint, err)
 	}
