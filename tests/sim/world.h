@@ -311,6 +311,7 @@ class World {
     bool ordered = false;               // an admin has asked to prune
     NodeId spoiled = 0;                 // see SpoilState
     Slot skipped_by_spoiled = 0;
+    Slot greatest_base = 0;  // that any node of this era has had
   };
   struct Changes {
     bool begun = false;

@@ -23,6 +23,7 @@ void World::BeginEra(const std::vector<Disk>& disks, const std::vector<NodeId>& 
   seen_requests_.clear();
   pruning_.spoiled = 0;
   pruning_.skipped_by_spoiled = 0;
+  pruning_.greatest_base = first.base_slot();
   changes_.checked = closing();
   changes_.leaving.reset();
   changes_.proposed.clear();

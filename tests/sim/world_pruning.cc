@@ -199,6 +199,12 @@ void World::MoveBase(NodeId id, const replica::Base& base) {
       !AgreesOn(std::span(node.disk.blocks()).first(durable + 1), base)) {
     return Fail("P3: " + NodeInWords(id) + " prunes on a kPrune that is not durably decided");
   }
+  if (node.disk.era() == era_hash_ && base.slot > pruning_.greatest_base) {
+    if (AgreesOn(std::span(invariants_.chain()).first(closing()), base)) {
+      return Fail("P3: " + NodeInWords(id) + " prunes to a file that its peers lost in a restore");
+    }
+    pruning_.greatest_base = base.slot;
+  }
   CheckBase(id, *file);
   situations_.Note(Situation::kBaseMoved);
   if (node.room != replica::Room::kFree) {

@@ -124,6 +124,14 @@ std::optional<Base> Pruning::BaseToMove() const {
 }
 
 std::string Pruning::Holdback() const {
+  // A node that catches up may not have applied the restore that makes its target an orphan. A voter has
+  // applied it, because a restore replaces all incarnations.
+  const bool is_voter =
+      core_.machine->members().Votes(core_.options.self, core_.options.incarnation);
+  if (is_voter ? IsOrphan(target_->base.slot, target_->agreed_at)
+               : core_.GreatestBase() < target_->base.slot) {
+    return "another node to prune to slot " + std::to_string(target_->base.slot);
+  }
   if (!disks_.HasRoom() || core_.now - target_->since >= core_.options.base_patience) {
     return {};
   }

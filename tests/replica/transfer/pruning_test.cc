@@ -241,6 +241,24 @@ TEST_F(PruningTest, AnAgreedFileFromBeforeARestoreIsNoBaseUnlessAPeerHasIt) {
   EXPECT_EQ(Movable(), 2U);
 }
 
+TEST_F(PruningTest, AWipedNodePrunesOnlyAfterAPeer) {
+  Incarnations voters = paxos::Roster(3);
+  ++voters[1];
+  chain_[1] = chain::Seal(1, chain_[0]->hash, 1000,
+                          {MakeFormRequest(voters), VersionRequest(kThirdVersion)});
+  Append(CheckpointRequest());
+  Append(PruneRequest({2, kRight, 1}));
+  Start({.files = {{2, kRight, 1}}, .base_patience = kSecond});
+  node()->SetRoom(Room::kReserve);
+  node().Pass(2 * kSecond);
+  EXPECT_EQ(Movable(), 0U);
+  EXPECT_EQ(Waits(), "another node to prune to slot 2");
+  node().Peer(2).tip = node().Peer(2).decided = 3;
+  node().Peer(2).base = 2;
+  node().Pass(10'000);
+  EXPECT_EQ(Movable(), 2U);
+}
+
 TEST_F(PruningTest, FilesOfAnEarlierLifeAreUsedOrDiscarded) {
   Append(CheckpointRequest());
   Append(CheckpointRequest());
