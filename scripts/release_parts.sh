@@ -28,7 +28,7 @@ run_benchmark() {
     ensure_packages etcd-server
     ETCD=$(command -v etcd)
   fi
-  eval "${1//\$ETCD/\"\$ETCD\"}"
+  ETCD=${ETCD:-} bash -c "${1//\$ETCD/\"\$ETCD\"}"
 }
 
 # For a part that tests a clone of HEAD, whose record must not cover other content.
