@@ -49,6 +49,8 @@ class Election {
 
   /// From now on this node talks to `peers`, and forgets the others. `members` says who counts (R12).
   void SetPeers(std::vector<NodeId> peers, Members members);
+  /// Afterwards no peer counts as heard until its next heartbeat.
+  void ForgetHeartbeats() { known_ = {}; }
 
   void OnHeartbeat(NodeId from, Incarnation incarnation, const Heartbeat& heartbeat, Micros now);
   /// Every message shows that its sender is alive. `life` is that of its process.

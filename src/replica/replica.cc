@@ -119,6 +119,7 @@ bool Replica::Accepts(const Inbound& inbound) {
   if (verdict.era_changed) {
     // What peers have sent so far is of a lost history, which may continue the restored blocks.
     transfer_.Forget();
+    core_.election.ForgetHeartbeats();
     candidate_.reset();
   }
   if (verdict.step_down) {

@@ -72,6 +72,15 @@ TEST(Era, AReplicaHasItRecordedOnceAndThenRefusesTheOldOne) {
   EXPECT_EQ(node.TakeEffects().era, std::nullopt);
 }
 
+TEST(Era, HeartbeatsOfTheLostHistoryAreDroppedWhenAnEraIsTaken) {
+  OneNode node({.chain = {paxos::Genesis()}, .decided = 0, .ballot = {}});
+  node.Peer(3).tip = node.Peer(3).decided = 20;
+  node.Pass(10'000);
+  ASSERT_EQ(node->Report().goal, 20U);
+  node->Step(BeatOfEra(kRestored, 9, true));
+  EXPECT_EQ(node->Report().goal, 9U);
+}
+
 TEST(Era, BlocksOfTheLostHistoryThatWaitAreDroppedWhenAnEraIsTaken) {
   OneNode node({.chain = {paxos::Genesis()}, .decided = 0, .ballot = {}});
   node.Lose(3);

@@ -241,6 +241,17 @@ TEST_F(PruningTest, AnAgreedFileFromBeforeARestoreIsNoBaseUnlessAPeerHasIt) {
   EXPECT_EQ(Movable(), 2U);
 }
 
+TEST_F(PruningTest, ARestoreHoldsTheBaseBackBeforeTheNextTick) {
+  Follow();
+  const Slot slot = TakeAndAgree();
+  ASSERT_EQ(Movable(), slot);
+  const Slot restore = Append(SkipRequest(1000));
+  node().Hear(2, paxos::Accept{ballot_, restore, chain_.back()});
+  node().Turns();
+  ASSERT_EQ(node().machine().applied(), restore);
+  EXPECT_EQ(Movable(), 0U);
+}
+
 TEST_F(PruningTest, AWipedNodePrunesOnlyAfterAPeer) {
   Incarnations voters = paxos::Roster(3);
   ++voters[1];
