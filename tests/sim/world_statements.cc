@@ -1,5 +1,7 @@
 // The statements that the nodes of a world compute and sign (replica/statements.h).
 
+#include <utility>
+
 #include "chain/sha256.h"
 #include "sim/process.h"
 #include "sim/world.h"
@@ -8,8 +10,16 @@ namespace cairn::sim {
 namespace {
 
 constexpr double kStatementsInATick = 0.005;
-/// It is put directly into the table, so it must sort before all gaps that a store may skip (kv/gaps.h).
 constexpr std::string_view kStrayKey = "!stray";
+
+/// Puts the key through the store, because reads skip a row in a known gap (kv/gaps.h). The undo log
+/// does not record it.
+void PutStrayKey(const kv::StateMachine& machine) {
+  auto& store = const_cast<kv::Store&>(machine.store());  // NOLINT(*-const-cast)
+  kv::UndoLog undo_log = std::exchange(store.undo_log(), {});
+  store.Put(kStrayKey, "stray", /*lease=*/0, {.slot = 1, .revision = 1});
+  store.undo_log() = std::move(undo_log);
+}
 
 /// Mostly a recent slot or revision, up to `last`.
 std::uint64_t DrawRecent(std::uint64_t last, Random& random) {
@@ -96,13 +106,13 @@ void World::ComputeStatements(NodeId id, const std::function<bool()>& time_is_up
   };
   sources.max_events = 8;
   sources.max_scanned_bytes = std::size_t{32} << 10;
-  const std::string stray_row = kv::kEntryPrefix + std::string(kStrayKey);
-  if (id == stray_) {
-    node.table->Merge(stray_row, {.slot = 1, .revision = 1, .created = 1, .version = 1}, "stray");
+  const bool has_stray_key = id == stray_ && !machine(id).paused();
+  if (has_stray_key) {
+    PutStrayKey(machine(id));
   }
   node.replica->statements().Work(sources, time_is_up);
-  if (id == stray_) {
-    node.table->Erase(stray_row);
+  if (has_stray_key) {
+    node.table->Erase(kv::kEntryPrefix + std::string(kStrayKey));
   }
 }
 
