@@ -33,7 +33,8 @@ std::optional<api::Answer> Replica::PursueUpgrade(const Reads::Pending& call) {
   if (core_.machine->version() >= version && !lacks_table) {
     return UpgradedAnswer(core_);
   }
-  if ((lacks_table ? changes_.InFlight() : NextBlockHas(core_, version)) || handover_.active()) {
+  // A change in flight may add a member, whose release must be checked too.
+  if (changes_.InFlight() || (!lacks_table && NextBlockHas(core_, version)) || handover_.active()) {
     return std::nullopt;
   }
   if (std::ranges::any_of(core_.members().all, [&](const Member& member) {

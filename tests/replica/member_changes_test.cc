@@ -286,5 +286,16 @@ TEST_F(MemberChangesTest, TheUpgradeBringsTheFirstTableFromTheLeadersFile) {
   EXPECT_EQ(node().machine().members(), (Members{.all = paxos::VotersAs({1, 2, 3}), .changed = 2}));
 }
 
+TEST_F(MemberChangesTest, AnUpgradeChecksAMemberThatIsBeingAdded) {
+  node().Peer(2).speaks = node().Peer(3).speaks = kFifthVersion;
+  node().Pass(100'000);
+  Ask(Kind::kAdd, 4);
+  Ask({.kind = Kind::kUpgrade, .version = kFifthVersion});
+  Accept({2, 3});
+  EXPECT_EQ(node().machine().version(), kFourthVersion);
+  ASSERT_EQ(node().answers.size(), 2U);
+  EXPECT_TRUE(node().answers.back().answer.message.starts_with("node 4 is not connected"));
+}
+
 }  // namespace
 }  // namespace cairn::replica

@@ -13,7 +13,7 @@ constexpr double kStatementsInATick = 0.005;
 constexpr std::string_view kStrayKey = "!stray";
 
 /// Puts the key through the store, because reads skip a row in a known gap (kv/gaps.h). The undo log
-/// does not record it.
+/// does not record this put.
 void PutStrayKey(const kv::StateMachine& machine) {
   auto& store = const_cast<kv::Store&>(machine.store());  // NOLINT(*-const-cast)
   kv::UndoLog undo_log = std::exchange(store.undo_log(), {});

@@ -68,7 +68,10 @@ void World::CheckGate(NodeId id, std::span<const BlockPtr> blocks) {
                   " raises the cluster version, and nobody has asked");
     }
     const std::uint32_t spared = forms ? 0 : left_out_.at(version);
-    for (const Member& member : node.replica->acceptor().log().members().all) {
+    for (const Member& member : node.replica->acceptor().log().MembersAt(block->slot()).all) {
+      if (member.admitted > block->slot()) {
+        continue;  // A single voter may have decided later blocks already.
+      }
       const NodeId other = member.id;
       const bool is_known = (other == id ? node.speaks : node.heard_speak.at(other)) >= version;
       if (!is_known && (other == id || (spared >> other & 1U) == 0)) {
