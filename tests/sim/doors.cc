@@ -1,6 +1,7 @@
 #include "sim/doors.h"
 
 #include <deque>
+#include <set>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -36,6 +37,7 @@ class Doors::Line final : public client::Transport {
     }
     if (const auto* write = std::get_if<api::Write>(&body)) {
       state_->ear.sent(write->request);
+      write_ids_.insert(id);
     }
     unsent_.push_back({id, body});
     Flush();
@@ -52,6 +54,10 @@ class Doors::Line final : public client::Transport {
     }
     api::ClientReply reply = std::move(state_->replies.front());
     state_->replies.pop_front();
+    const auto* const answer = std::get_if<api::Answer>(&reply.body);
+    if (answer != nullptr && !write_ids_.contains(reply.id) && state_->ear.on_read_answer) {
+      state_->ear.on_read_answer(*answer);
+    }
     return reply;
   }
 
@@ -76,6 +82,7 @@ class Doors::Line final : public client::Transport {
   Doors* doors_;
   std::shared_ptr<State> state_;
   std::vector<api::ClientCall> unsent_;
+  std::set<std::uint64_t> write_ids_;
 };
 
 Doors::Doors(World* world, std::uint64_t seed) : world_(world), random_(seed * 0x5851f42dU + 7) {

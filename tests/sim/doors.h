@@ -32,6 +32,8 @@ class Doors {
     std::function<void()> wake;                ///< A reply has come.
     std::function<void(Micros until)> wait;    ///< Waits until then, or until woken.
     std::function<void(const Request&)> sent;  ///< A write was handed to a connection.
+    /// The client receives this answer to a call that is not a write.
+    std::function<void(const api::Answer&)> on_read_answer = nullptr;
   };
 
   /// Does not own the world.

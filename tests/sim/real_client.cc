@@ -57,6 +57,7 @@ void RealClient::Live() {
 /// Runs one operation, or several in one batch.
 void RealClient::Work(client::Client& client) {
   sent_.clear();
+  read_answers_.clear();
   if (random_.Chance(0.3)) {
     WorkOnSharedKeys(client);
     return;
@@ -105,10 +106,15 @@ void RealClient::Tell(const client::Operation& operation, const client::Operatio
                            .slot = result.slot,
                            .value = result.value,
                            .revision = result.revision};
+  // An old node gets a read-only transaction as a write, but a late answer to the read can still win.
+  const bool is_from_read = std::ranges::any_of(read_answers_, [&](const api::Answer& read) {
+    return read.code == answer.code && read.slot == answer.slot &&
+           read.revision == answer.revision && read.value == answer.value;
+  });
   if (!operation.write) {
     answers_->AddRead(operation.key, answer, called, world_->now());
   } else if (client::ReadOnlyCallOf(operation) &&
-             (sent_.empty() || sent_.back().value != operation.value)) {
+             (is_from_read || sent_.empty() || sent_.back().value != operation.value)) {
     answers_->AddReadOnly(operation.value, answer, called, world_->now());
   } else {
     answers_->AddWrite(sent_.back().client, sent_.back().sequence, answer, called, world_->now());
@@ -162,9 +168,10 @@ client::Environment RealClient::MakeEnvironment() {
   client::Environment environment;
   environment.connect =
       [this](const config::NodeAddress& address) -> Result<std::unique_ptr<client::Transport>> {
-    return doors_->Connect(address.id,
-                           {[this] { Wake(); }, [this](Micros until) { Wait(until); },
-                            [this](const Request& request) { sent_.push_back(request); }});
+    return doors_->Connect(
+        address.id, {[this] { Wake(); }, [this](Micros until) { Wait(until); },
+                     [this](const Request& request) { sent_.push_back(request); },
+                     [this](const api::Answer& answer) { read_answers_.push_back(answer); }});
   };
   environment.now = [this] { return Now(); };
   environment.sleep = [this](Micros pause) { Wait(world_->now() + pause); };

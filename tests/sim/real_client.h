@@ -68,7 +68,8 @@ class RealClient final : public Worker {
   bool closing_ = false;
   Micros hurry_ = 0;  // added to the time when closing
   std::uint64_t values_ = 0;
-  std::vector<Request> sent_;  // the writes of the current operations
+  std::vector<Request> sent_;              // the writes of the current operations
+  std::vector<api::Answer> read_answers_;  // received during the current operations
 };
 
 }  // namespace cairn::sim
