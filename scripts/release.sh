@@ -5,15 +5,17 @@
 #   scripts/release.sh PART...    runs these parts if they are open; `fuzz` selects every fuzz-N
 #   scripts/release.sh --status   lists the parts, and exits with 1 if any is open
 #
-# A part is open until it has passed with the current content of its input files. The logs and
-# records are in build/release-checks. To repeat a part, delete its file PART.passed there.
+# A part is open until it has passed with the current content of its input files. Each passed part gets
+# a line in tests/release_records.txt. Commit that file to continue in another clone, and delete a
+# line to repeat its part. The logs are in build/release-checks.
 set -euo pipefail
 # shellcheck source-path=SCRIPTDIR source=test_lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/test_lib.sh"
 cd "$cairn_root"
 export CAIRN_FAIL_ON_SKIP=1
 
-records=build/release-checks
+records=tests/release_records.txt
+logs=build/release-checks
 parts=()
 declare -A command_of inputs_of
 
@@ -34,21 +36,32 @@ hash_of() {
     echo "${command_of[$1]}"
     declare -f -- "${command_of[$1]%% *}" || true
     # sha256sum omits a file that was deleted, which changes the hash as it should.
-    git ls-files -z --cached --others --exclude-standard -- "${inputs[@]}" | LC_ALL=C sort -zu |
-      xargs -0r sha256sum 2>/dev/null || true
+    git ls-files -z --cached --others --exclude-standard -- "${inputs[@]}" ":!$records" |
+      LC_ALL=C sort -zu | xargs -0r sha256sum 2>/dev/null || true
   } | sha256sum | cut -d ' ' -f 1
+}
+
+has_uncommitted_changes() { [[ -n $(git status --porcelain -- . ":!$records") ]]; }
+
+# set_record PART [TEXT]: replaces the part's record, or deletes it if there is no text.
+set_record() {
+  {
+    [[ ! -f $records ]] || sed "/^$1 /d" "$records"
+    (($# == 1)) || echo "$*"
+  } | LC_ALL=C sort -V >"$logs/records.new"
+  mv "$logs/records.new" "$records"
 }
 
 state_of() {
   local hash details
-  if [[ -f $records/$1.passed ]] && read -r hash details <"$records/$1.passed"; then
+  if read -r _ hash details < <(grep -s "^$1 " "$records"); then
     if [[ $hash == "$(hash_of "$1")" ]]; then
       echo "passed $details"
     else
       echo "open: its inputs changed after it passed $details"
     fi
-  elif [[ -f $records/$1.log ]]; then
-    echo "open: failed or unfinished, see $records/$1.log"
+  elif [[ -f $logs/$1.log ]]; then
+    echo "open: failed or unfinished, see $logs/$1.log"
   else
     echo "open"
   fi
@@ -71,20 +84,21 @@ print_status() {
 run_part() {
   local start=$SECONDS input_hash commit code
   input_hash=$(hash_of "$1")
-  commit=$(git describe --always --dirty)
+  commit=$(git describe --always)
+  if has_uncommitted_changes; then commit+=-dirty; fi
   printf '\n==== %s: %s\n' "$1" "${command_of[$1]}"
-  rm -f "$records/$1.passed"
+  set_record "$1"
   set +e
-  (set -e; eval "${command_of[$1]}") 9>&- 2>&1 | tee -i "$records/$1.log" 9>&-
+  (set -e; eval "${command_of[$1]}") 9>&- 2>&1 | tee -i "$logs/$1.log" 9>&-
   code=$?
   set -e
   if ((code != 0)); then
     failed+=("$1")
   elif [[ $input_hash != "$(hash_of "$1")" ]]; then
-    echo "The inputs of $1 changed while it ran, so it stays open." | tee -a "$records/$1.log"
+    echo "The inputs of $1 changed while it ran, so it stays open." | tee -a "$logs/$1.log"
     failed+=("$1")
   else
-    echo "$input_hash at $commit in $((SECONDS - start)) s" >"$records/$1.passed"
+    set_record "$1" "$input_hash at $commit in $((SECONDS - start)) s"
   fi
 }
 
@@ -110,8 +124,8 @@ for word in "$@"; do
   ((${#selected[@]} > count)) || fail "there is no part '$word'. To list the parts: scripts/release.sh --status"
 done
 
-mkdir -p "$records"
-exec 9>"$records/lock"
+mkdir -p "$logs"
+exec 9>"$logs/lock"
 flock -n 9 || fail "another run is under way in this clone. To see its progress: scripts/release.sh --status"
 interrupted=
 trap interrupted=yes INT TERM

@@ -33,7 +33,7 @@ run_benchmark() {
 
 # For a part that tests a clone of HEAD, whose record must not cover other content.
 require_committed() {
-  [[ -z $(git status --porcelain) ]] || fail "this part tests HEAD. Commit your changes first."
+  ! has_uncommitted_changes || fail "this part tests HEAD. Commit your changes first."
 }
 
 # Sets of input files, as pathspecs of git.

@@ -42,6 +42,8 @@ class ReleaseScript(_InAFolder):
         self.write("scripts/release_parts.sh", PARTS)
         self.write("one/command", "true")
         self.write("two/command", "true")
+        self.write("tests/README.md", "")
+        self.write(".gitignore", "/build\n/ran\n")
         self.execute(require("git"), "init")
         self.commit()
 
@@ -67,6 +69,23 @@ class ReleaseScript(_InAFolder):
         self.assertEqual(self.parts_run_by(), [])
         (self.folder / "two/untracked").unlink()
         self.assertEqual(self.parts_run_by(), ["unit-2", "last"])
+
+    def test_a_new_clone_continues_from_the_committed_records(self):
+        self.parts_run_by("unit")
+        self.commit()
+        self.execute("git", "clone", ".", "build/clone")
+        self.folder /= "build/clone"
+        self.assertEqual(self.parts_run_by(), ["last"])
+
+    def test_a_record_is_not_an_input_and_not_an_uncommitted_change(self):
+        self.write("scripts/release_parts.sh", 'part a "echo a >>ran" .\npart b "echo b >>ran" .')
+        self.commit()
+        self.assertEqual(self.parts_run_by(), ["a", "b"])
+        self.assertIn("Still open: 0 of 2", self.output)
+        self.assertNotIn("dirty", self.output)
+        self.write("one/command", "changed")
+        self.assertEqual(self.parts_run_by(), ["a", "b"])
+        self.assertRegex(self.output, r"b +passed at \w+-dirty")
 
     def test_a_failed_part_stays_open_and_the_later_parts_run(self):
         self.write("one/command", "false")
