@@ -52,9 +52,11 @@ class Compactions(Writes, ProcessTest):
         self.restart()
         self.ok("del", "q/", "--prefix")
         cluster.put("q/last", "v")
-        self.restart()
-        cluster[1].await_rocksdb()
+        cluster.stop()
+        # A start counts the keys, and on a fast machine that read already causes the compaction.
         state = cluster[1].data / "state"
         before = space_of(state)
+        cluster.start()
+        cluster.leader()
         self.assertEqual(self.ok("get", "q/", "--prefix")["key"], "q/last")
         wait_until("the state is compacted", lambda: space_of(state) < before - 500_000)
