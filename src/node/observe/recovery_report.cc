@@ -45,8 +45,11 @@ std::string HeldText(const DurableState& durable) {
 
 std::string ReplayedText(const DurableState& durable) {
   const StartRecord& start = durable.start;
+  const std::string keys =
+      fmt::format(", which gives {}{} key{}", start.counted_all_keys ? "" : "at least ",
+                  text::CountText(start.keys), start.keys == 1 ? "" : "s");
   return fmt::format(
-      "{}replayed {} onto {}, which gives {}{} key{}",
+      "{}replayed {} onto {}{}",
       start.repaired_by.empty()
           ? ""
           : "repaired its disk with data from " + text::NodesText(start.repaired_by) + ", then ",
@@ -54,8 +57,7 @@ std::string ReplayedText(const DurableState& durable) {
       start.saved_state == 0    ? "an empty state"
       : start.loaded_checkpoint ? fmt::format("the checkpoint of slot {}", start.saved_state)
                                 : fmt::format("the state saved at slot {}", start.saved_state),
-      start.counted_all_keys ? "" : "at least ", text::CountText(start.keys),
-      start.keys == 1 ? "" : "s");
+      start.counted_all_keys || start.keys > 0 ? keys : "");
 }
 
 /// Returns the blocks that the message offers for the end of the receiver's log.
