@@ -53,13 +53,12 @@ set_record() {
 }
 
 state_of() {
-  local hash details
-  if read -r _ hash details < <(grep -s "^$1 " "$records"); then
-    if [[ $hash == "$(hash_of "$1")" ]]; then
-      echo "passed $details"
-    else
-      echo "open: its inputs changed after it passed $details"
-    fi
+  local details
+  # After a merge, a part can have several records.
+  if read -r _ _ details < <(grep -s "^$1 $(hash_of "$1") " "$records"); then
+    echo "passed $details"
+  elif read -r _ _ details < <(grep -s "^$1 " "$records"); then
+    echo "open: its inputs changed after it passed $details"
   elif [[ -f $logs/$1.log ]]; then
     echo "open: failed or unfinished, see $logs/$1.log"
   else

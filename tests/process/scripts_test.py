@@ -13,6 +13,7 @@ from cluster import PATIENCE, wait_until
 from tools import require
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+AUTHOR = ("-c", "user.name=test", "-c", "user.email=test@example.invalid")
 PARTS = """
 part unit-1 "source one/command; echo unit-1 >>ran" one
 part unit-2 "source two/command; echo unit-2 >>ran" two
@@ -49,8 +50,7 @@ class ReleaseScript(_InAFolder):
 
     def commit(self):
         self.execute("git", "add", ".")
-        self.execute("git", "-c", "user.name=test", "-c", "user.email=test@example.invalid",
-                     "commit", "--no-gpg-sign", "--no-verify", "-m", "test")
+        self.execute("git", *AUTHOR, "commit", "--no-gpg-sign", "--no-verify", "-m", "test")
 
     def parts_run_by(self, *args, code=0):
         self.write("ran", "")
@@ -75,6 +75,21 @@ class ReleaseScript(_InAFolder):
         self.commit()
         self.execute("git", "clone", ".", "build/clone")
         self.folder /= "build/clone"
+        self.assertEqual(self.parts_run_by(), ["last"])
+
+    def test_the_records_of_two_branches_merge(self):
+        shutil.copy(ROOT / ".gitattributes", self.folder)
+        self.parts_run_by()
+        self.write("one/new", "")
+        self.write("two/new", "")
+        self.commit()
+        self.execute("git", "branch", "other")
+        self.parts_run_by("unit-1")
+        self.commit()
+        self.execute("git", "checkout", "other")
+        self.parts_run_by("unit-2")
+        self.commit()
+        self.execute("git", *AUTHOR, "merge", "--no-gpg-sign", "--no-edit", "-")
         self.assertEqual(self.parts_run_by(), ["last"])
 
     def test_a_record_is_not_an_input_and_not_an_uncommitted_change(self):
