@@ -9,14 +9,14 @@ from cluster import wait_until
 
 
 def rot(node, needle):
-    """Flips a bit where the node's ledger has these bytes; returns the file's suffix."""
-    for path in (node.data / "ledger").iterdir():
-        content = bytearray(path.read_bytes())
-        if (at := content.find(needle.encode())) >= 0:
-            content[at] ^= 0x10
-            path.write_bytes(content)
-            return path.suffix
-    raise AssertionError(f"no file of node {node.id} has {needle}")
+    """Flips a bit in the ledger's only file with these bytes; returns the file's suffix."""
+    ledger = node.data / "ledger"
+    paths = [path for path in ledger.iterdir() if needle.encode() in path.read_bytes()]
+    assert len(paths) == 1, f"node {node.id} has {needle} in {paths}"
+    content = bytearray(paths[0].read_bytes())
+    content[content.find(needle.encode())] ^= 0x10
+    paths[0].write_bytes(content)
+    return paths[0].suffix
 
 
 class NewestBlock(ProcessTest):
@@ -31,6 +31,7 @@ class NewestBlock(ProcessTest):
                 if suffix == ".sst":  # A start moves the log to a table.
                     node.start()
                     node.says("listens on")
+                    node.await_rocksdb()  # It deletes the old log in the background.
                     node.kill()
                 self.assertEqual(rot(node, value[4:12]), suffix)
             cluster.start()
