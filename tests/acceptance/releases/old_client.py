@@ -37,7 +37,7 @@ class OldClient:
             process = self.cluster.adopt(subprocess.Popen(
                 [self.cluster.programs["old"], *words, "--json", "--timeout", "30"], stdout=out,
                 env=clean_environment(CAIRN_CONFIG=self.cluster.config),
-                preexec_fn=die_with_the_tests))
+                preexec_fn=_make_interruptible))
 
         def lines():
             assert process.poll() is None, f"the old {words[0]} ended with {process.returncode}"
@@ -206,6 +206,12 @@ class ClientOfRelease04(OldClient):
             run("backup", series[-1], *after)
         for kind in self.cluster.programs:
             self.cluster.ok("backup", "verify", *series, "--cluster-key", key, kind=kind)
+
+
+def _make_interruptible():
+    """Runs in the child. A script's background job inherits SIGINT as ignored."""
+    signal.signal(signal.SIGINT, signal.SIG_DFL)
+    die_with_the_tests()
 
 
 def _interrupt(process):
