@@ -242,16 +242,23 @@ launcher_text() {
   case $1 in
     man-db) echo 'export LD_LIBRARY_PATH="$root/usr/lib/man-db"' ;;
     patroni) echo 'export PYTHONPATH="$root/usr/lib/python3/dist-packages"' ;;
-    buildah)
-      echo 'export CONTAINERS_HELPER_BINARY_DIR="$root/usr/lib/podman"'
-      echo 'for folder in "$root"/usr/lib/*-linux-*; do export LD_LIBRARY_PATH="$folder"; done'
-      ;;
+    buildah) echo 'export CONTAINERS_HELPER_BINARY_DIR="$root/usr/lib/podman"' ;;
     systemd)
       echo 'for folder in "$root"/usr/lib/*/systemd; do export LD_LIBRARY_PATH="$folder"; done'
       ;;
   esac
   [[ $2 != man ]] || options=' --config-file "$root/etc/manpath.config"'
   echo "exec \"\$root/usr/bin/$2\"$options \"\$@\""
+}
+
+# For each RUN step, buildah executes a copy of itself with a new environment. That copy finds the
+# bundled libgpgme only through an absolute rpath.
+set_buildah_rpath() {
+  local binary=$tools_directory/buildah/usr/bin/buildah folders=("$tools_directory"/buildah/usr/lib/*-linux-*)
+  ensure_debian_packages patchelf
+  [[ $(patchelf --print-rpath "$binary") == "${folders[0]}" ]] ||
+    patchelf --set-rpath "${folders[0]}" "$binary" ||
+    fail "can't patch buildah. Delete $tools_directory/buildah, and run this again."
 }
 
 # Unpacks the package and writes its launchers, as far as that has not been done.
@@ -269,6 +276,7 @@ provide_unpacked() {
       fi
     fi
   fi
+  [[ $package != buildah ]] || set_buildah_rpath
   # Debian 13's systemd-analyze fails without this directory, which only root can create.
   if [[ $package == systemd && ! -d /run/systemd ]] && as_root=$(root_command); then
     $as_root mkdir -p /run/systemd
