@@ -20,7 +20,7 @@ if (($# > 0)); then
 fi
 
 ensure_packages "${build_packages[@]}"
-build_quietly cairn cairn-ask
+build_quietly cairn cairn-ask cairn_library
 failed=()
 for name in "${names[@]}"; do
   read -ra packages < <(sed -n 's/^packages: //p' "tests/acceptance/$name.py") || true
