@@ -57,13 +57,17 @@ else()
   target_link_libraries(cairn_rocksdb INTERFACE ${ROCKSDB_LIBRARY})
 endif()
 
-# cairn_library(NAME FOLDERS folder... USES library... [COLD]): one library of these folders and their
-# subfolders. COLD is for code that serves no request: at -Og, it compiles in less than half the time.
+# cairn_library(NAME FOLDERS folder... [EXCEPT subfolder...] USES library... [COLD]): one library of
+# these folders and their subfolders. COLD is for code that serves no request: at -Og, it compiles in
+# less than half the time.
 set(cold $<$<CONFIG:Release>:-Og>)
 function(cairn_library name)
-  cmake_parse_arguments(PARSE_ARGV 1 library COLD "" "FOLDERS;USES")
+  cmake_parse_arguments(PARSE_ARGV 1 library COLD "" "FOLDERS;EXCEPT;USES")
   list(TRANSFORM library_FOLDERS APPEND /*.cc)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${library_FOLDERS})
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${library_FOLDERS})
+  foreach(folder ${library_EXCEPT})
+    list(FILTER sources EXCLUDE REGEX "^${folder}/")
+  endforeach()
   list(FILTER sources EXCLUDE REGEX "main\\.cc$")
   add_library(cairn_${name} STATIC ${sources})
   target_include_directories(cairn_${name} PUBLIC ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR})
@@ -98,29 +102,29 @@ cairn_messages(proto proto)
 cairn_messages(etcd_proto proto/etcd)
 
 # The libraries, from the bottom up. scripts/tidy.py checks the order of the folders within them.
-cairn_library(base FOLDERS src/common src/api src/ops src/text src/system src/keys src/json src/chain
+cairn_library(base FOLDERS src/base src/api src/core/chain
               USES nlohmann_json::nlohmann_json PkgConfig::SODIUM OpenSSL::Crypto Threads::Threads)
-cairn_library(core FOLDERS src/paxos src/kv src/bolt src/checkpoint src/backup src/replica
+cairn_library(core FOLDERS src/core src/formats EXCEPT src/core/chain src/core/engine
               USES cairn_base PkgConfig::XXHASH)
-cairn_library(engine FOLDERS src/engine USES cairn_core)
+cairn_library(engine FOLDERS src/core/engine USES cairn_core)
 cairn_library(storage FOLDERS storage USES cairn_core cairn_rocksdb Threads::Threads)
 cairn_library(config FOLDERS src/config USES cairn_base COLD)  # with the headers of toml++ alone
 target_include_directories(cairn_config SYSTEM PRIVATE
                            $<TARGET_PROPERTY:tomlplusplus::tomlplusplus,INTERFACE_INCLUDE_DIRECTORIES>)
-cairn_library(wire FOLDERS src/codec src/net/wire USES cairn_base cairn_proto PkgConfig::ZMQ)
+cairn_library(wire FOLDERS src/net/codec src/net/wire USES cairn_base cairn_proto PkgConfig::ZMQ)
 cairn_library(net FOLDERS src/net/http src/net/grpc src/net/peers
               USES cairn_wire cairn_core Boost::headers PkgConfig::NGHTTP2 OpenSSL::SSL)
 # Boost compiles slowly, so a change of another source must not compile it again.
 set_source_files_properties(src/net/http/loop.cc src/net/http/http1.cc PROPERTIES
                             SKIP_UNITY_BUILD_INCLUSION ON)
-cairn_library(door FOLDERS src/door USES cairn_net cairn_etcd_proto)
+cairn_library(door FOLDERS src/node/door src/net/zmtp USES cairn_net cairn_etcd_proto)
 # The page is part of the program.
-file(GLOB page_files CONFIGURE_DEPENDS src/door/http/page/* src/verifiers/verify.mjs)
+file(GLOB page_files CONFIGURE_DEPENDS src/node/door/http/page/* src/verifiers/verify.mjs)
 string(REPLACE ";" "," page_list "${page_files}")
 add_custom_command(OUTPUT ${PROJECT_BINARY_DIR}/page_files.cc
                    COMMAND ${CMAKE_COMMAND} -DOUT=${PROJECT_BINARY_DIR}/page_files.cc
-                           -DFILES=${page_list} -P ${PROJECT_SOURCE_DIR}/src/door/http/embed.cmake
-                   DEPENDS ${page_files} src/door/http/embed.cmake VERBATIM)
+                           -DFILES=${page_list} -P ${PROJECT_SOURCE_DIR}/src/node/door/http/embed.cmake
+                   DEPENDS ${page_files} src/node/door/http/embed.cmake VERBATIM)
 target_sources(cairn_door PRIVATE ${PROJECT_BINARY_DIR}/page_files.cc)
 set_source_files_properties(${PROJECT_BINARY_DIR}/page_files.cc PROPERTIES
                             SKIP_UNITY_BUILD_INCLUSION ON)
@@ -129,14 +133,16 @@ file(READ src/verifiers/verify.mjs verifier)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS src/verifiers/verify.mjs)
 configure_file(src/verifiers/verify.html.in verify.html @ONLY)
 cairn_library(client FOLDERS src/client USES cairn_wire cairn_config)
-cairn_library(load FOLDERS src/load USES cairn_client)
-cairn_library(node FOLDERS src/node
+cairn_library(load FOLDERS src/cli/load USES cairn_client)
+cairn_library(node FOLDERS src/node EXCEPT src/node/door src/node/start
               USES cairn_engine cairn_door cairn_storage cairn_config spdlog::spdlog fmt::fmt)
-cairn_library(server FOLDERS src/start src/terminal src/render src/server
+cairn_library(server FOLDERS src/node/start src/cli/terminal src/cli/render src/cli/server
               USES cairn_node cairn_client PkgConfig::EDIT COLD)
-cairn_library(offline FOLDERS src/offline
+cairn_library(offline FOLDERS src/cli/offline
               USES cairn_storage cairn_config spdlog::spdlog fmt::fmt COLD)
-cairn_library(cli FOLDERS src/cli USES cairn_server cairn_offline cairn_load CLI11::CLI11 COLD)
+cairn_library(cli FOLDERS src/cli
+              EXCEPT src/cli/load src/cli/offline src/cli/render src/cli/server src/cli/terminal
+              USES cairn_server cairn_offline cairn_load CLI11::CLI11 COLD)
 
 add_executable(cairn src/cli/main.cc)
 target_link_libraries(cairn PRIVATE cairn_cli)

@@ -96,7 +96,7 @@ target_sources(cairn_scenarios_test PRIVATE sim/checkpoint_maker.cc sim/describe
 cairn_test(fuzz cairn_cli cairn_source_tree)
 if(CAIRN_SANITIZE MATCHES "fuzzer")
   # Single sources of the upper libraries, which would double the build time as a whole.
-  set(parsers cli/data/export_reader.cc cli/data/transaction_input.cc terminal/command_line.cc)
+  set(parsers cli/data/export_reader.cc cli/data/transaction_input.cc cli/terminal/command_line.cc)
   list(TRANSFORM parsers PREPEND ${PROJECT_SOURCE_DIR}/src/)
   add_executable(cairn-fuzz EXCLUDE_FROM_ALL fuzz/fuzz_main.cc fuzz/targets.cc fuzz/stored_targets.cc
                  fuzz/text_targets.cc ${parsers})

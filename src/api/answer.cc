@@ -1,6 +1,6 @@
 #include "api/answer.h"
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 
 namespace cairn::api {
 

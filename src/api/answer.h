@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
 
 namespace cairn::api {
 

@@ -1,6 +1,6 @@
 #pragma once
 // The calls of clients and the replies of nodes, as plain structs. Each door translates them into
-// the protocol of its clients (codec/client_codec.h: Protobuf).
+// the protocol of its clients (net/codec/client_codec.h: Protobuf).
 // Every call carries an id that its client chose; the reply carries the same id. A call gets one
 // reply (ChainCall: one part; the client asks again from the next slot).
 
@@ -17,9 +17,9 @@
 #include "api/range.h"
 #include "api/status_report.h"
 #include "api/trace.h"
-#include "common/block.h"
-#include "common/types.h"
-#include "common/version.h"
+#include "base/common/block.h"
+#include "base/common/types.h"
+#include "base/common/version.h"
 
 namespace cairn::api {
 
@@ -76,7 +76,7 @@ struct FaultCall {
 /// The cluster file has changed: the node reads its keys and clients again. The reply is FaultDone.
 struct ReloadCall {};
 
-/// The keys from `from` on and before `to`, for a proof of their entries (chain/statement.h).
+/// The keys from `from` on and before `to`, for a proof of their entries (core/chain/statement.h).
 struct EntriesQuery {
   std::string from = {};
   std::string to = {};      ///< Empty: there is no end.
@@ -89,7 +89,7 @@ struct EntriesQuery {
   friend bool operator==(const EntriesQuery&, const EntriesQuery&) = default;
 };
 
-/// Asks for a signed head of the history, with its proof (chain/proof.h). It covers at least all that
+/// Asks for a signed head of the history, with its proof (core/chain/proof.h). It covers at least all that
 /// the node has applied now. The reply is a ProofFile.
 struct HeadCall {
   Slot slot = 0;   ///< The head must cover this one, too.
@@ -100,7 +100,7 @@ struct HeadCall {
   std::optional<EntriesQuery> entries = {};
 };
 
-/// Asks for the receipt of one request (chain/proof.h). The reply is a ProofFile.
+/// Asks for the receipt of one request (core/chain/proof.h). The reply is a ProofFile.
 struct ReceiptCall {
   Slot slot = 0;            ///< Of its block.
   std::uint32_t index = 0;  ///< Its place in the block, if neither key nor sequence is given.
@@ -122,9 +122,11 @@ struct ReceiptCall {
 struct BackupCall {
   enum class Step : std::uint8_t {
     kBlocks = 0,  ///< The decided blocks first..last; at least the first one.
-    kHeads = 1,  ///< The kept heads (replica/heads.h) of the sizes first..last, the smallest first.
-    kDone = 2,   ///< A backup up to the slot `last` is complete. The node notes the time.
-    kIndex = 3,  ///< The piece number `first` of the index of the base's file (checkpoint/index.h).
+    kHeads =
+        1,  ///< The kept heads (core/replica/proofs/heads.h) of the sizes first..last, the smallest first.
+    kDone = 2,  ///< A backup up to the slot `last` is complete. The node notes the time.
+    kIndex =
+        3,  ///< The piece number `first` of the index of the base's file (core/checkpoint/index.h).
     kParts = 4,  ///< The parts first..last of that file; at least the first one.
   };
   Step step = Step::kBlocks;

@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "common/coding.h"
-#include "common/types.h"
+#include "base/common/coding.h"
+#include "base/common/types.h"
 
 namespace cairn::api {
 

@@ -1,6 +1,6 @@
 #include "api/lease.h"
 
-#include "common/coding.h"
+#include "base/common/coding.h"
 
 namespace cairn::api {
 

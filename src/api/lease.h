@@ -1,6 +1,6 @@
 #pragma once
 // Leases: keys that vanish when nobody keeps them alive. Grant and revoke are requests of the chain
-// (kLease, kRevoke). A keep-alive is none: the leader remembers it (replica/lease_clock.h).
+// (kLease, kRevoke). A keep-alive is none: the leader remembers it (core/replica/leases/lease_clock.h).
 
 #include <cstdint>
 #include <optional>
@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/types.h"
+#include "base/common/types.h"
 
 namespace cairn::api {
 

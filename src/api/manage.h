@@ -4,10 +4,10 @@
 
 #include <cstdint>
 
-#include "common/members.h"
-#include "common/retention.h"
-#include "common/types.h"
-#include "common/version.h"
+#include "base/common/members.h"
+#include "base/common/retention.h"
+#include "base/common/types.h"
+#include "base/common/version.h"
 
 namespace cairn::api {
 

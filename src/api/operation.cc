@@ -6,7 +6,7 @@
 #include "api/compaction.h"
 #include "api/lease.h"
 #include "api/transaction_format.h"
-#include "common/limits.h"
+#include "base/common/limits.h"
 
 namespace cairn::api {
 namespace {

@@ -1,13 +1,13 @@
 #pragma once
 // The table of operations: what a request may ask for. A new operation needs a row here, a case in
-// the state machine (kv/state_machine.cc) and a verb (cli).
+// the state machine (core/kv/state_machine.cc) and a verb (cli).
 
 #include <optional>
 #include <string>
 #include <string_view>
 
-#include "common/block.h"
-#include "common/status.h"
+#include "base/common/block.h"
+#include "base/common/status.h"
 
 namespace cairn::api {
 
@@ -33,7 +33,7 @@ struct OperationRow {
 /// may read far more than it says.
 [[nodiscard]] std::size_t LoadOf(const Request& request);
 
-/// Usage if a key is empty or over its limit (common/limits.h).
+/// Usage if a key is empty or over its limit (base/common/limits.h).
 [[nodiscard]] Status CheckKey(std::string_view key);
 /// Usage if the value of an operation without a key has not the form that it needs.
 [[nodiscard]] Status CheckBody(Op op, std::string_view value);

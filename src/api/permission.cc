@@ -4,8 +4,8 @@
 
 #include "api/operation.h"
 #include "api/transaction_format.h"
-#include "common/printable.h"
-#include "common/return_if_error.h"
+#include "base/common/printable.h"
+#include "base/common/return_if_error.h"
 
 namespace cairn::api {
 namespace {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "api/call.h"
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
 
 namespace cairn::api {
 

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "common/types.h"
-#include "common/version.h"
+#include "base/common/types.h"
+#include "base/common/version.h"
 
 namespace cairn::api {
 
@@ -42,7 +42,7 @@ struct Situation {
     kMajorityForgot,    ///< Too few of the connected nodes still know the chain.
     kNoBallotLeft,      ///< It promised the last ballot that there can be.
     kLeaderOutOfReach,  ///< Its neighbours hear a leader.
-    kHung,              ///< Its disk does not finish a table file (replica/backpressure.h).
+    kHung,              ///< Its disk does not finish a table file (core/replica/backpressure.h).
     kNoLeader,
     kLed,  ///< By `other`, which may be the node itself.
   };
@@ -59,7 +59,7 @@ struct Situation {
   Slot removed = 0;
 };
 
-/// A cluster that serves and can't prove (replica/heads.h): its members, by what
+/// A cluster that serves and can't prove (core/replica/proofs/heads.h): its members, by what
 /// became of the keys that verifiers know of them.
 struct LostProofs {
   std::vector<NodeId> same;    ///< They have that key: no majority.

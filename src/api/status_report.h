@@ -6,12 +6,12 @@
 #include <string>
 #include <vector>
 
-#include "common/ballot.h"
-#include "common/members.h"
-#include "common/retention.h"
-#include "common/signers.h"
-#include "common/types.h"
-#include "common/version.h"
+#include "base/common/ballot.h"
+#include "base/common/members.h"
+#include "base/common/retention.h"
+#include "base/common/signers.h"
+#include "base/common/types.h"
+#include "base/common/version.h"
 
 namespace cairn::api {
 

@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "common/check.h"
+#include "base/common/check.h"
 
 namespace cairn::api {
 namespace {

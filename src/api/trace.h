@@ -1,15 +1,15 @@
 #pragma once
 // The events of a node, for people who watch it (`trace`): plain data that nodes keep and send, and
-// the sentences that people read. The terms are those of paxos/rules.h.
+// the sentences that people read. The terms are those of core/paxos/rules.h.
 
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "common/ballot.h"
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/ballot.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
 
 namespace cairn::api {
 
@@ -25,7 +25,7 @@ inline constexpr std::uint32_t kTraceAll = kTracePeers | kTraceBlocks | kTraceDi
 /// commas. No words mean all. Usage if there is an unknown word.
 [[nodiscard]] Result<std::uint32_t> ParseTraceKinds(const std::vector<std::string>& words);
 
-/// Why a node refused what a message asked for, with the rule (paxos/rules.h).
+/// Why a node refused what a message asked for, with the rule (core/paxos/rules.h).
 enum class Refusal : std::uint8_t {
   kNone,
   kPromisedMore,  ///< R1

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <utility>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 
 namespace cairn::api {
 namespace {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "api/range.h"
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
 
 namespace cairn::api {
 
@@ -122,7 +122,7 @@ struct TxnResult {
 /// refuses that.
 [[nodiscard]] bool WritesTwice(const std::vector<TxnOperation>& branch, bool or_deletes);
 
-/// Usage, with a sentence, if the transaction breaks a limit (common/limits.h), has an empty key, or
+/// Usage, with a sentence, if the transaction breaks a limit (base/common/limits.h), has an empty key, or
 /// puts a key twice in one branch.
 [[nodiscard]] Status CheckTransaction(const Transaction& transaction);
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/coding.h"
-#include "common/limits.h"
+#include "base/common/coding.h"
+#include "base/common/limits.h"
 
 namespace cairn::api {
 namespace {

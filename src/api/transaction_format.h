@@ -20,14 +20,14 @@
 // they go on when they are of this version, too.
 //
 // The bytes are part of the chain's format: the value of a kTxn request. A block commits to the
-// digest of each value in them, not to the values themselves (chain/merkle.h), so that a value can
+// digest of each value in them, not to the values themselves (core/chain/merkle.h), so that a value can
 // be redacted later.
 
 #include <string>
 #include <string_view>
 
 #include "api/transaction.h"
-#include "common/status.h"
+#include "base/common/status.h"
 
 namespace cairn::api {
 

@@ -17,12 +17,12 @@
 #include "cli/data/key_commands.h"
 #include "cli/locks/lease_verbs.h"
 #include "cli/proofs/proof_commands.h"
+#include "cli/render/stop_words.h"
 #include "cli/shell/shell.h"
+#include "cli/terminal/line_editor.h"
 #include "cli/verb.h"
 #include "client/admin.h"
 #include "client/cluster_faults.h"
-#include "render/stop_words.h"
-#include "terminal/line_editor.h"
 
 namespace cairn::cli {
 namespace {

@@ -1,7 +1,7 @@
 #pragma once
 // The client's one-shot verbs, `cairn put get del status chain fault bench`, and `cairn client`.
 // Data goes to standard output, everything else to standard error. With --json, errors are data,
-// too. Exit codes are those of common/status.h.
+// too. Exit codes are those of base/common/status.h.
 
 #include <CLI/CLI.hpp>
 #include <cstddef>

@@ -9,10 +9,10 @@
 #include <string_view>
 #include <system_error>
 
-#include "backup/format.h"
-#include "common/printable.h"
-#include "offline/backup_files.h"
-#include "offline/new_cluster_words.h"
+#include "base/common/printable.h"
+#include "cli/offline/backup_files.h"
+#include "cli/offline/new_cluster_words.h"
+#include "formats/backup/format.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {

@@ -5,7 +5,7 @@
 #include <iosfwd>
 #include <string>
 
-#include "common/status.h"
+#include "base/common/status.h"
 
 namespace cairn::cli {
 

@@ -8,12 +8,12 @@
 #include <string>
 #include <utility>
 
-#include "common/printable.h"
-#include "offline/inspect.h"
-#include "offline/new_cluster_words.h"
-#include "render/render.h"
-#include "text/plural.h"
-#include "text/text.h"
+#include "base/common/printable.h"
+#include "base/text/plural.h"
+#include "base/text/text.h"
+#include "cli/offline/inspect.h"
+#include "cli/offline/new_cluster_words.h"
+#include "cli/render/render.h"
 
 namespace cairn::cli {
 namespace {

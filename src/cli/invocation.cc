@@ -3,7 +3,7 @@
 #include <ostream>
 #include <utility>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 
 namespace cairn::cli {
 

@@ -5,9 +5,9 @@
 #include <string>
 
 #include "cli/admin/order_outcome.h"
+#include "cli/render/render.h"
 #include "cli/streams.h"
 #include "client/client.h"
-#include "render/render.h"
 
 namespace cairn::cli {
 

@@ -20,7 +20,8 @@
 #include <string_view>
 #include <vector>
 
-#include "chain/block_format.h"
+#include "base/keys/key.h"
+#include "base/system/descriptors.h"
 #include "cli/admin/import.h"
 #include "cli/admin/init.h"
 #include "cli/admin/keys.h"
@@ -31,19 +32,18 @@
 #include "cli/help/help.h"
 #include "cli/inspect_command.h"
 #include "cli/invocation.h"
+#include "cli/offline/quorum_loss_recovery.h"
 #include "cli/path_options.h"
 #include "cli/proofs/prove.h"
 #include "cli/release.h"
+#include "cli/server/server.h"
 #include "cli/time_options.h"
 #include "cli/usage.h"
 #include "cli/verify_command.h"
 #include "cli/word_order.h"
-#include "codec/wire.h"
-#include "keys/key.h"
-#include "offline/quorum_loss_recovery.h"
-#include "server/server.h"
-#include "start/needs.h"
-#include "system/descriptors.h"
+#include "core/chain/block_format.h"
+#include "net/codec/wire.h"
+#include "node/start/needs.h"
 
 namespace {
 

@@ -7,10 +7,10 @@
 #include <system_error>
 #include <vector>
 
+#include "base/system/home.h"
+#include "base/text/nearest.h"
+#include "base/text/text.h"
 #include "cli/help/verb_table.h"
-#include "system/home.h"
-#include "text/nearest.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

@@ -7,14 +7,14 @@
 #include <iostream>
 #include <utility>
 
+#include "base/system/file.h"
+#include "base/text/duration.h"
+#include "base/text/text.h"
+#include "cli/render/entry_text.h"
+#include "cli/render/render.h"
 #include "client/link/acquaintance.h"
 #include "config/find_cluster_file.h"
 #include "config/own_key.h"
-#include "render/entry_text.h"
-#include "render/render.h"
-#include "system/file.h"
-#include "text/duration.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

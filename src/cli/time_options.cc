@@ -3,9 +3,9 @@
 #include <optional>
 #include <string>
 
+#include "base/text/duration.h"
+#include "base/text/text.h"
 #include "cli/help/verb_doc.h"
-#include "text/duration.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

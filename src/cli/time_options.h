@@ -6,7 +6,7 @@
 namespace cairn::cli {
 
 /// Lets all arguments and options of `app` and of its verbs that have the type name TIME take a duration
-/// (text/duration.h). Their variables and checks get it as a number of seconds.
+/// (base/text/duration.h). Their variables and checks get it as a number of seconds.
 void ReadDurationsAsSeconds(CLI::App* app);
 
 }  // namespace cairn::cli

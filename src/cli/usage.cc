@@ -7,11 +7,11 @@
 #include <sstream>
 #include <string_view>
 
+#include "base/text/nearest.h"
+#include "base/text/text.h"
 #include "cli/help/help_text.h"
 #include "cli/help/verb_table.h"
 #include "cli/word_order.h"
-#include "text/nearest.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

@@ -3,8 +3,8 @@
 #include <ostream>
 #include <utility>
 
+#include "cli/terminal/command_line.h"
 #include "config/find_cluster_file.h"
-#include "terminal/command_line.h"
 
 namespace cairn::cli {
 namespace {

@@ -10,9 +10,9 @@
 #include "cli/backup/backup_commands.h"
 #include "cli/commands.h"
 #include "cli/file_kind.h"
+#include "cli/offline/verify.h"
 #include "cli/proofs/prove.h"
 #include "config/cluster.h"
-#include "offline/verify.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {

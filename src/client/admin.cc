@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "chain/block_format.h"
 #include "client/link/wait_times.h"
 #include "client/roll.h"
+#include "core/chain/block_format.h"
 
 namespace cairn::client {
 namespace {

@@ -6,13 +6,13 @@
 #include <utility>
 
 #include "api/operation.h"
+#include "api/ops/scan.h"
+#include "api/ops/versions.h"
+#include "api/ops/write.h"
+#include "base/common/check.h"
+#include "base/common/limits.h"
+#include "base/text/text.h"
 #include "client/link/wait_times.h"
-#include "common/check.h"
-#include "common/limits.h"
-#include "ops/scan.h"
-#include "ops/versions.h"
-#include "ops/write.h"
-#include "text/text.h"
 
 namespace cairn::client {
 namespace {

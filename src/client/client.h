@@ -2,7 +2,7 @@
 // A client of a cluster: puts, deletes and reads that survive the loss of nodes, and calls to
 // single nodes.
 //
-// It is a blocking driver of the ops (ops/op.h): they decide what is asked, and the client decides which
+// It is a blocking driver of the ops (api/ops/op.h): they decide what is asked, and the client decides which
 // node is asked (link/exchange.h). All calls are synchronous, and one thread makes them.
 
 #include <cstdint>
@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "api/lease_id.h"
+#include "api/ops/session.h"
+#include "api/ops/watch.h"
 #include "client/link/exchange.h"
-#include "ops/session.h"
-#include "ops/watch.h"
 
 namespace cairn::client {
 
@@ -69,7 +69,7 @@ class Client {
   /// Any of the operations below. A transaction's results are in the result's value
   /// (api/transaction_format.h).
   OperationResult Do(const Operation& operation);
-  /// Usage if the key is empty or something exceeds its limit (common/limits.h).
+  /// Usage if the key is empty or something exceeds its limit (base/common/limits.h).
   OperationResult Put(const std::string& key, const std::string& value);
   /// NotFound if the key did not exist.
   OperationResult Del(const std::string& key);
@@ -94,7 +94,7 @@ class Client {
   /// The leader that this node follows; 0 if it knows none, or does not answer.
   NodeId LeaderAt(NodeId node);
 
-  /// Asks for a proof file (chain/proof.h); it is in the result's value. `call`: a HeadCall or a
+  /// Asks for a proof file (core/chain/proof.h); it is in the result's value. `call`: a HeadCall or a
   /// ReceiptCall. It takes a tenth of a second, because a majority must sign.
   OperationResult Prove(const api::CallBody& call);
   /// The hash of block 1, if it is known yet.

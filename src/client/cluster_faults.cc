@@ -5,9 +5,9 @@
 #include <set>
 #include <utility>
 
+#include "base/text/text.h"
 #include "client/admin.h"
 #include "client/roll.h"
-#include "text/text.h"
 
 namespace cairn::client {
 namespace {

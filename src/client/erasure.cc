@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "api/erasure.h"
-#include "text/text.h"
+#include "base/text/text.h"
 
 namespace cairn::client {
 namespace {

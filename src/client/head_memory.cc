@@ -10,10 +10,10 @@
 #include <system_error>
 #include <utility>
 
-#include "chain/head.h"
-#include "chain/known_head.h"
-#include "system/clock.h"
-#include "system/file.h"
+#include "base/system/clock.h"
+#include "base/system/file.h"
+#include "core/chain/head.h"
+#include "core/chain/known_head.h"
 
 namespace cairn::client {
 namespace {

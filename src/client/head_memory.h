@@ -1,11 +1,11 @@
 #pragma once
-// Remembers the newest head of each cluster that this user has seen proven (chain/proof.h). A cluster
+// Remembers the newest head of each cluster that this user has seen proven (core/chain/proof.h). A cluster
 // that shows another history later, or hides the end of it, contradicts what is remembered here.
 //
 //   $XDG_STATE_HOME/cairn/heads/<hash in the cluster key>/       (else ~/.local/state/…)
 //     head                  a proof file, replaced by proofs that continue it only
 //     head-v4               takes its place once a proof has signers that older programs can't read
-//     fork-<size>-<size>    evidence of a fork (chain/fork.h)
+//     fork-<size>-<size>    evidence of a fork (core/chain/fork.h)
 //     lost-<size>-<time>    a head whose history a restore has cut: evidence of what was lost
 //   $XDG_STATE_HOME/cairn/heads/<hash of block 1>.key            the cluster key, from its first use on
 //
@@ -17,11 +17,11 @@
 #include <string>
 #include <utility>
 
-#include "chain/fork.h"
-#include "chain/proof.h"
-#include "chain/proof_check.h"
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
+#include "core/chain/fork.h"
+#include "core/chain/proof.h"
+#include "core/chain/proof_check.h"
 
 namespace cairn::client {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "api/readiness.h"
-#include "text/text.h"
+#include "base/text/text.h"
 
 namespace cairn::client {
 namespace {

@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "api/operation.h"
+#include "api/ops/query.h"
 #include "api/transaction_format.h"
-#include "ops/query.h"
-#include "text/text.h"
+#include "base/text/text.h"
 
 namespace cairn::client {
 namespace {

@@ -7,9 +7,9 @@
 
 #include "api/answer.h"
 #include "api/call.h"
-#include "common/block.h"
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/block.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
 
 namespace cairn::client {
 

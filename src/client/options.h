@@ -1,7 +1,7 @@
 #pragma once
 // How long a client waits, and which node it asks first.
 
-#include "common/types.h"
+#include "base/common/types.h"
 
 namespace cairn::client {
 

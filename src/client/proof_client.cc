@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "api/operation.h"
-#include "ops/find_write.h"
+#include "api/ops/find_write.h"
 
 namespace cairn::client {
 namespace {

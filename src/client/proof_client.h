@@ -1,7 +1,7 @@
 #pragma once
-// Gets proofs (chain/proof.h) from a cluster. Each one is checked, and compared with the head that
+// Gets proofs (core/chain/proof.h) from a cluster. Each one is checked, and compared with the head that
 // this user remembers (client/head_memory.h), before it is returned. If a proof starts at
-// a renewal (chain/recovery.h), the client also fetches the proof that leads to the renewal.
+// a renewal (core/chain/recovery.h), the client also fetches the proof that leads to the renewal.
 
 #include <cstdint>
 #include <functional>
@@ -9,9 +9,9 @@
 #include <string>
 
 #include "api/call.h"
-#include "chain/proof_check.h"
 #include "client/client.h"
 #include "client/head_memory.h"
+#include "core/chain/proof_check.h"
 
 namespace cairn::client {
 
@@ -28,7 +28,7 @@ class ProofClient {
   [[nodiscard]] Result<HeadMemory::Met> HeadSince(Slot slot, std::uint64_t older);
   /// The receipt has the request's outcome, or else the news explain why not.
   [[nodiscard]] Result<HeadMemory::Met> Receipt(api::ReceiptCall call);
-  /// Of the put or delete that made the version which the key had at the revision (ops/find_write.h).
+  /// Of the put or delete that made the version which the key had at the revision (api/ops/find_write.h).
   [[nodiscard]] Result<HeadMemory::Met> ReceiptAt(const std::string& key, Revision at,
                                                   bool hash_only);
   /// The receipt under the newest head. The node needs only its history for that, not the block. If the

@@ -4,8 +4,8 @@
 #include <map>
 #include <utility>
 
-#include "text/duration.h"
-#include "text/text.h"
+#include "base/text/duration.h"
+#include "base/text/text.h"
 
 namespace cairn::client {
 namespace {

@@ -1,5 +1,5 @@
 #pragma once
-// Reads and sets which blocks a cluster keeps, and has it prune (common/retention.h).
+// Reads and sets which blocks a cluster keeps, and has it prune (base/common/retention.h).
 
 #include <functional>
 #include <optional>
@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/common/retention.h"
 #include "client/client.h"
-#include "common/retention.h"
 
 namespace cairn::client {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "base/common/members.h"
 #include "client/client.h"
-#include "common/members.h"
 
 namespace cairn::client {
 

@@ -7,15 +7,15 @@
 #include <set>
 #include <system_error>
 
-#include "common/return_if_error.h"
+#include "base/common/return_if_error.h"
+#include "base/keys/node_name.h"
+#include "base/text/text.h"
 #include "config/clients.h"
 #include "config/cluster_editor.h"
 #include "config/give_keys.h"
 #include "config/host.h"
 #include "config/members_file.h"
 #include "config/table_reader.h"
-#include "keys/node_name.h"
-#include "text/text.h"
 
 namespace cairn::config {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "common/status.h"
+#include "base/common/status.h"
 #include "config/cluster.h"
 
 namespace cairn::config {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "api/permission.h"
-#include "keys/key.h"
+#include "base/keys/key.h"
 
 namespace cairn::config {
 

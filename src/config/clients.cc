@@ -3,11 +3,11 @@
 #include <set>
 #include <utility>
 
-#include "chain/sha256.h"
-#include "common/limits.h"
-#include "keys/key_file.h"
-#include "text/lines.h"
-#include "text/text.h"
+#include "base/common/limits.h"
+#include "base/keys/key_file.h"
+#include "base/text/lines.h"
+#include "base/text/text.h"
+#include "core/chain/sha256.h"
 
 namespace cairn::config {
 namespace {

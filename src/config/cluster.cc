@@ -13,14 +13,14 @@
 #include <system_error>
 #include <utility>
 
-#include "chain/head.h"
-#include "common/limits.h"
+#include "base/common/limits.h"
+#include "base/system/file.h"
 #include "config/clients.h"
 #include "config/host.h"
 #include "config/http_settings.h"
 #include "config/table_reader.h"
 #include "config/toml.h"
-#include "system/file.h"
+#include "core/chain/head.h"
 
 namespace cairn::config {
 namespace {

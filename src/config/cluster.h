@@ -36,12 +36,12 @@
 #include <string>
 #include <vector>
 
-#include "chain/block_format.h"
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
+#include "base/keys/key_file.h"
+#include "base/keys/tls_files.h"
 #include "config/client.h"
-#include "keys/key_file.h"
-#include "keys/tls_files.h"
+#include "core/chain/block_format.h"
 
 namespace cairn::config {
 
@@ -63,7 +63,8 @@ struct Cluster {
   bool allow_faults = false;
   bool insecure = false;
   bool plain_links = false;
-  std::string cluster_key = {};    ///< chain/head.h; empty: clients trust the first one they meet.
+  std::string cluster_key =
+      {};  ///< core/chain/head.h; empty: clients trust the first one they meet.
   std::vector<NodeAddress> nodes;  ///< Ascending by id.
   std::vector<Client> clients = {};
   /// This process's own key (own_key.h); null if the cluster has no keys.

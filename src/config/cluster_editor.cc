@@ -7,10 +7,10 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/text/lines.h"
 #include "config/file_edit.h"
 #include "config/members_file.h"
 #include "config/table_reader.h"
-#include "text/lines.h"
 
 namespace cairn::config {
 namespace {

@@ -4,10 +4,10 @@
 #include <map>
 #include <string>
 
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
+#include "base/system/file.h"
 #include "config/toml.h"
-#include "system/file.h"
 
 namespace cairn::config {
 

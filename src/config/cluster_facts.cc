@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 #include "config/cluster.h"
 
 namespace cairn::config {

@@ -11,9 +11,9 @@
 #include <system_error>
 #include <tuple>
 
+#include "base/system/clock.h"
+#include "base/system/file.h"
 #include "config/cluster.h"
-#include "system/clock.h"
-#include "system/file.h"
 
 namespace cairn::config {
 namespace {

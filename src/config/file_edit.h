@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "common/status.h"
+#include "base/common/status.h"
 
 namespace cairn::config {
 

@@ -7,12 +7,12 @@
 #include <system_error>
 #include <vector>
 
+#include "base/system/home.h"
+#include "base/system/ownership.h"
+#include "base/text/text.h"
 #include "config/cluster.h"
 #include "config/host.h"
 #include "config/running_dev.h"
-#include "system/home.h"
-#include "system/ownership.h"
-#include "text/text.h"
 
 namespace cairn::config {
 namespace {

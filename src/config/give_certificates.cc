@@ -10,6 +10,10 @@
 #include <system_error>
 #include <utility>
 
+#include "base/keys/authority.h"
+#include "base/keys/node_name.h"
+#include "base/system/clock.h"
+#include "base/text/text.h"
 #include "config/cluster.h"
 #include "config/cluster_editor.h"
 #include "config/file_edit.h"
@@ -17,10 +21,6 @@
 #include "config/host.h"
 #include "config/members_file.h"
 #include "config/table_reader.h"
-#include "keys/authority.h"
-#include "keys/node_name.h"
-#include "system/clock.h"
-#include "text/text.h"
 
 namespace cairn::config {
 namespace {

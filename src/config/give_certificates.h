@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "api/permission.h"
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
 
 namespace cairn::config {
 

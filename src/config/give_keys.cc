@@ -7,10 +7,10 @@
 #include <system_error>
 #include <utility>
 
+#include "base/keys/key_file.h"
+#include "base/text/lines.h"
 #include "config/cluster.h"
 #include "config/file_edit.h"
-#include "keys/key_file.h"
-#include "text/lines.h"
 
 namespace cairn::config {
 namespace {

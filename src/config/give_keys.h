@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
+#include "base/keys/key.h"
 #include "config/cluster.h"
-#include "keys/key.h"
 
 namespace cairn::config {
 

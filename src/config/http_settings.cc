@@ -6,9 +6,9 @@
 #include <optional>
 #include <utility>
 
+#include "base/system/home.h"
+#include "base/text/text.h"
 #include "config/host.h"
-#include "system/home.h"
-#include "text/text.h"
 
 namespace cairn::config {
 namespace {

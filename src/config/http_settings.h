@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
+#include "base/keys/tls_files.h"
 #include "config/table_reader.h"
-#include "keys/tls_files.h"
 
 namespace cairn::config {
 

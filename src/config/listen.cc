@@ -1,8 +1,8 @@
 #include "config/listen.h"
 
+#include "base/text/text.h"
 #include "config/host.h"
 #include "config/http_settings.h"
-#include "text/text.h"
 
 namespace cairn::config {
 

@@ -7,10 +7,10 @@
 #include <tuple>
 #include <utility>
 
-#include "chain/sha256.h"
 #include "config/clients.h"
 #include "config/host.h"
 #include "config/listen.h"
+#include "core/chain/sha256.h"
 
 namespace cairn::config {
 namespace {

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/members.h"
+#include "base/common/members.h"
 #include "config/cluster.h"
 
 namespace cairn::config {

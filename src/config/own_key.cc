@@ -5,8 +5,8 @@
 #include <system_error>
 #include <utility>
 
-#include "keys/credential.h"
-#include "system/home.h"
+#include "base/keys/credential.h"
+#include "base/system/home.h"
 
 namespace cairn::config {
 namespace {

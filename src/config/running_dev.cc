@@ -15,10 +15,10 @@
 #include <system_error>
 #include <utility>
 
-#include "system/clock.h"
-#include "system/file.h"
-#include "system/home.h"
-#include "system/ownership.h"
+#include "base/system/clock.h"
+#include "base/system/file.h"
+#include "base/system/home.h"
+#include "base/system/ownership.h"
 
 namespace cairn::config {
 namespace {

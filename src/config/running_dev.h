@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "common/status.h"
-#include "system/file.h"
+#include "base/common/status.h"
+#include "base/system/file.h"
 
 namespace cairn::config {
 

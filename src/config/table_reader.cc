@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <charconv>
 
-#include "text/lines.h"
-#include "text/mistake.h"
-#include "text/nearest.h"
-#include "text/text.h"
+#include "base/text/lines.h"
+#include "base/text/mistake.h"
+#include "base/text/nearest.h"
+#include "base/text/text.h"
 
 namespace cairn::config {
 namespace {

@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "common/status.h"
+#include "base/common/status.h"
+#include "base/keys/key.h"
 #include "config/toml.h"
-#include "keys/key.h"
 
 namespace cairn::config {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
-#include "text/lines.h"
-#include "text/mistake.h"
+#include "base/text/lines.h"
+#include "base/text/mistake.h"
 
 namespace cairn::config {
 namespace {

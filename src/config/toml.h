@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/status.h"
+#include "base/common/status.h"
 
 // It asserts what its next lines report as an error: a table's name that starts with a wrong character.
 #define TOML_ASSERT(condition) static_assert(true)
@@ -13,7 +13,7 @@
 
 namespace cairn::config {
 
-/// Usage if the bytes are no text (text/lines.h) in TOML; the message names `path` and shows the line.
+/// Usage if the bytes are no text (base/text/lines.h) in TOML; the message names `path` and shows the line.
 /// Use this and not toml::parse,
 /// whose behaviour is undefined when it asks of some letters beyond ASCII whether they are space.
 [[nodiscard]] Result<toml::table> ParseToml(const std::string& bytes, const std::string& path);

@@ -5,8 +5,8 @@
 
 #include <utility>
 
-#include "common/check.h"
-#include "system/clock.h"
+#include "base/common/check.h"
+#include "base/system/clock.h"
 
 namespace cairn::node {
 

@@ -5,7 +5,7 @@
 #include <atomic>
 #include <functional>
 
-#include "common/types.h"
+#include "base/common/types.h"
 #include "net/wire/port.h"
 #include "storage/ledger/ledger.h"
 

@@ -9,8 +9,8 @@
 
 #include <cstdint>
 
+#include "core/replica/replica.h"
 #include "node/service/service.h"
-#include "replica/replica.h"
 
 namespace cairn::node {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/limits.h"
-#include "system/clock.h"
+#include "base/common/limits.h"
+#include "base/system/clock.h"
 
 namespace cairn::node {
 namespace {

@@ -1,5 +1,5 @@
 #pragma once
-// Runs the engine's turn (engine/turn.h) with the real ledger and sockets, and with injected faults.
+// Runs the engine's turn (core/engine/turn.h) with the real ledger and sockets, and with injected faults.
 //
 // On a slow disk, new blocks are committed in the background, one batch at a time. Reads, watches and the
 // answers for earlier blocks go on meanwhile. On a fast disk the hand-over would cost more than it saves.
@@ -10,13 +10,13 @@
 #include <span>
 #include <vector>
 
-#include "door/door.h"
-#include "engine/turn.h"
+#include "core/engine/turn.h"
+#include "core/replica/replica.h"
 #include "net/peers/peer_network.h"
 #include "node/background_commit.h"
+#include "node/door/door.h"
 #include "node/faults/stops.h"
 #include "node/heartbeat_during_sync.h"
-#include "replica/replica.h"
 #include "storage/ledger/ledger.h"
 
 namespace cairn::node {

@@ -6,10 +6,10 @@
 #include <set>
 #include <string>
 
-#include "chain/block_format.h"
-#include "chain/ed25519.h"
-#include "kv/state_machine.h"
-#include "replica/replica.h"
+#include "core/chain/block_format.h"
+#include "core/chain/ed25519.h"
+#include "core/kv/state_machine.h"
+#include "core/replica/replica.h"
 #include "storage/checkpoints/base_file.h"
 #include "storage/checkpoints/checkpoint_store.h"
 #include "storage/directory/data_directory.h"
@@ -39,7 +39,7 @@ struct DurableState {
   replica::Recovered recovered;
   chain::SignerSeed seed = {};  ///< Of the key with which it signs heads.
   std::unique_ptr<storage::HistoryStore> history = nullptr;
-  /// Begins this program again, for damage that can't wait for the end of a turn (start/restart.h).
+  /// Begins this program again, for damage that can't wait for the end of a turn (node/start/restart.h).
   std::function<void(const std::string& why)> restart = nullptr;
   /// The file of the ledger's base. Never null.
   std::shared_ptr<storage::BaseFile> base = std::make_shared<storage::BaseFile>();
@@ -50,7 +50,7 @@ struct DurableState {
   Slot reloads_at = 0;
   /// Of the block at slot 0. Its nodes formed the cluster, and need not be the members.
   chain::GenesisParameters genesis = {};
-  bool joins = false;  ///< This start has found the cluster by its key (start/join.h).
+  bool joins = false;  ///< This start has found the cluster by its key (node/start/join.h).
   /// What this start has found damaged or missing (door::StartFacts::repaired).
   std::set<std::string> repaired = {};
   StartRecord start = {};

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "common/fatal.h"
+#include "base/common/fatal.h"
 #include "storage/directory/base.h"
 #include "storage/directory/damage.h"
 #include "storage/files/files.h"

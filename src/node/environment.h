@@ -1,14 +1,14 @@
 #pragma once
-// The engine's clock and storage on a real machine (engine/environment.h).
+// The engine's clock and storage on a real machine (core/engine/environment.h).
 
 #include <functional>
 #include <memory>
 
-#include "engine/environment.h"
+#include "base/system/clock.h"
+#include "base/system/worker.h"
+#include "core/engine/environment.h"
 #include "node/durable_state.h"
 #include "storage/state/state_eraser.h"
-#include "system/clock.h"
-#include "system/worker.h"
 
 namespace cairn::node {
 

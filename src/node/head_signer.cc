@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "chain/head.h"
+#include "base/system/clock.h"
+#include "core/chain/head.h"
 #include "storage/directory/signing_seed.h"
 #include "storage/files/quarantine.h"
-#include "system/clock.h"
 
 namespace cairn::node {
 namespace {

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "core/replica/replica.h"
 #include "node/durable_state.h"
-#include "replica/replica.h"
 
 namespace cairn::node {
 

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <utility>
 
-#include "system/clock.h"
+#include "base/system/clock.h"
 
 namespace cairn::node {
 namespace {

@@ -2,7 +2,7 @@
 // Sends heartbeats while the node's loop waits for its disk, so that a slow sync does not make the
 // others take a leader for dead. When a commit takes longer than a moment, a separate thread
 // repeats the node's last heartbeats. Their content is durable, so R6 still holds. The
-// others recognize a repeated heartbeat, and decide how long they wait (paxos/election.h).
+// others recognize a repeated heartbeat, and decide how long they wait (core/paxos/election.h).
 //
 // The loop and the thread never touch shared data at the same time: `beat` is called only between
 // Begin and End, under a lock that End waits for, while the loop does nothing but wait.
@@ -13,7 +13,7 @@
 #include <mutex>
 #include <thread>
 
-#include "common/types.h"
+#include "base/common/types.h"
 
 namespace cairn::node {
 

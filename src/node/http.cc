@@ -6,16 +6,16 @@
 #include <string>
 #include <utility>
 
+#include "base/system/clock.h"
+#include "base/text/text.h"
 #include "config/host.h"
 #include "config/listen.h"
 #include "config/members_file.h"
-#include "door/doors.h"
-#include "door/etcd/etcd_door.h"
-#include "door/http/http_door.h"
 #include "net/wire/tcp.h"
 #include "node/connections.h"
-#include "system/clock.h"
-#include "text/text.h"
+#include "node/door/doors.h"
+#include "node/door/etcd/etcd_door.h"
+#include "node/door/http/http_door.h"
 
 namespace cairn::node {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "api/status_report.h"
 #include "config/cluster.h"
-#include "door/door.h"
-#include "door/http/node_facts.h"
+#include "node/door/door.h"
+#include "node/door/http/node_facts.h"
 #include "node/durable_state.h"
 #include "node/health/certificate_watch.h"
 #include "node/observe/etcd_metrics.h"
@@ -19,7 +19,7 @@ namespace cairn::node {
 
 /// What the process around a node lends it.
 struct Surroundings {
-  /// The newest lines of the log, for the page (door/http/node_facts.h). Any thread may call it.
+  /// The newest lines of the log, for the page (node/door/http/node_facts.h). Any thread may call it.
   std::function<std::vector<door::LogLine>(std::uint64_t after)> log = [](std::uint64_t) {
     return std::vector<door::LogLine>();
   };

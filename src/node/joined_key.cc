@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "common/printable.h"
+#include "base/common/printable.h"
 #include "storage/files/files.h"
 
 namespace cairn::node {

@@ -1,11 +1,11 @@
 #pragma once
-// The cluster key by which a node has joined (start/join.h). At that time it has only a peer's word for the
+// The cluster key by which a node has joined (node/start/join.h). At that time it has only a peer's word for the
 // key. So the file `joined-key` in its directory keeps the key until the node's own chain shows it, also
 // across restarts. A directory without that file is never compared with any key.
 
 #include <string>
 
-#include "common/status.h"
+#include "base/common/status.h"
 #include "storage/directory/data_directory.h"
 
 namespace cairn::node {

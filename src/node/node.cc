@@ -8,17 +8,17 @@
 #include <string_view>
 #include <utility>
 
-#include "chain/block_format.h"
-#include "common/fatal.h"
-#include "common/limits.h"
-#include "engine/shares.h"
+#include "base/common/fatal.h"
+#include "base/common/limits.h"
+#include "base/system/clock.h"
+#include "base/text/text.h"
+#include "core/chain/block_format.h"
+#include "core/engine/shares.h"
+#include "core/replica/lane.h"
 #include "node/http.h"
 #include "node/joined_key.h"
 #include "node/observe/traffic_metrics.h"
 #include "node/observe/unheeded.h"
-#include "replica/lane.h"
-#include "system/clock.h"
-#include "text/text.h"
 
 namespace cairn::node {
 namespace {

@@ -9,11 +9,13 @@
 #include <string>
 #include <vector>
 
+#include "base/system/clock.h"
 #include "config/cluster.h"
-#include "door/native/client_door.h"
+#include "core/replica/replica.h"
 #include "net/peers/peer_network.h"
 #include "node/checkpoints/checkpointer.h"
 #include "node/departure.h"
+#include "node/door/native/client_door.h"
 #include "node/driver.h"
 #include "node/durable_state.h"
 #include "node/head_signer.h"
@@ -30,8 +32,6 @@
 #include "node/observe/trace.h"
 #include "node/service/service.h"
 #include "node/settings.h"
-#include "replica/replica.h"
-#include "system/clock.h"
 
 namespace cairn::node {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "config/cluster.h"
+#include "core/replica/members/contacts.h"
 #include "net/peers/former_peer.h"
-#include "replica/contacts.h"
 
 namespace cairn::node {
 

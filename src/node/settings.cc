@@ -7,14 +7,14 @@
 #include <tuple>
 #include <utility>
 
+#include "base/system/clock.h"
+#include "base/text/plural.h"
+#include "base/text/text.h"
 #include "config/listen.h"
 #include "config/members_file.h"
 #include "net/wire/tcp.h"
 #include "node/connections.h"
 #include "node/peer_plan.h"
-#include "system/clock.h"
-#include "text/plural.h"
-#include "text/text.h"
 
 namespace cairn::node {
 namespace {

@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "config/cluster.h"
-#include "door/native/client_door.h"
+#include "core/replica/replica.h"
 #include "net/peers/peer_network.h"
+#include "node/door/native/client_door.h"
 #include "node/durable_state.h"
 #include "node/health/certificate_watch.h"
 #include "node/http.h"
-#include "replica/replica.h"
 
 namespace cairn::node {
 

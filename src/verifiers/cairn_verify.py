@@ -9,7 +9,7 @@
 
 The exit code is 0 if every file holds, 6 if one does not, and 2 for a mistake in the command.
 It is 3 if --key asks for a write that did not happen, or for a key that is proven absent.
-The format is defined in cairn's src/chain/proof.h and statement.h, the rules in proof_check.h.
+The format is defined in cairn's src/core/chain/proof.h and statement.h, the rules in proof_check.h.
 """
 
 import argparse

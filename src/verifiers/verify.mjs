@@ -4,7 +4,7 @@
 //   const proven = await verify(bytes, 'cairn/…');   // throws ProofError
 //   await demand([proven], { prefix: 'audit/', appendOnly: true });
 //
-// The format is defined in cairn's src/chain/proof.h and statement.h, and the rules in proof_check.h.
+// The format is defined in cairn's src/core/chain/proof.h and statement.h, and the rules in proof_check.h.
 // Slots, sizes and times are BigInts; keys, values and hashes are Uint8Arrays.
 
 /* global globalThis */

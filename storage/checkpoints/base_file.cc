@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "checkpoint/base.h"
+#include "core/checkpoint/base.h"
 
 namespace cairn::storage {
 

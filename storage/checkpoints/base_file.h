@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "common/block.h"
-#include "common/status.h"
-#include "kv/base.h"
+#include "base/common/block.h"
+#include "base/common/status.h"
+#include "core/kv/base.h"
 #include "storage/checkpoints/checkpoint_file.h"
 
 namespace cairn::storage {

@@ -1,5 +1,5 @@
 #pragma once
-// A whole checkpoint file (checkpoint/index.h) in checkpoints/, open for reading and for repairs. All
+// A whole checkpoint file (core/checkpoint/index.h) in checkpoints/, open for reading and for repairs. All
 // threads may use it at once. It stays readable when its name is deleted.
 
 #include <cstddef>
@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include "checkpoint/file_reader.h"
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
+#include "core/checkpoint/file_reader.h"
 
 namespace cairn::storage {
 
@@ -31,7 +31,7 @@ class CheckpointFile {
   static Result<std::shared_ptr<CheckpointFile>> Mend(const std::string& directory,
                                                       const checkpoint::IndexPtr& index);
 
-  /// Its copies keep the file open. checkpoint/contents.h has the functions that read through it.
+  /// Its copies keep the file open. core/checkpoint/contents.h has the functions that read through it.
   [[nodiscard]] const checkpoint::FileReader& reader() const { return reader_; }
   [[nodiscard]] const checkpoint::IndexPtr& index() const { return reader_.index(); }
   [[nodiscard]] const std::string& path() const;

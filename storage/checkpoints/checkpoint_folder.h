@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
 
 namespace cairn::storage {
 

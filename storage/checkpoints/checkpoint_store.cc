@@ -4,9 +4,9 @@
 
 #include <cerrno>
 
-#include "checkpoint/contents.h"
-#include "common/check.h"
-#include "replica/transfer/file_fetch.h"
+#include "base/common/check.h"
+#include "core/checkpoint/contents.h"
+#include "core/replica/transfer/file_fetch.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/files/files.h"
 

@@ -17,10 +17,10 @@
 #include <utility>
 #include <vector>
 
-#include "replica/effects.h"
+#include "base/system/worker.h"
+#include "core/replica/effects.h"
 #include "storage/checkpoints/base_file.h"
 #include "storage/checkpoints/new_checkpoint.h"
-#include "system/worker.h"
 
 namespace cairn::storage {
 

@@ -8,8 +8,8 @@
 #include <cerrno>
 #include <utility>
 
-#include "common/check.h"
-#include "common/limits.h"
+#include "base/common/check.h"
+#include "base/common/limits.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 
 namespace cairn::storage {

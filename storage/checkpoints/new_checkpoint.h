@@ -10,16 +10,16 @@
 #include <string_view>
 #include <vector>
 
-#include "checkpoint/contents.h"
-#include "checkpoint/index.h"
-#include "common/status.h"
+#include "base/common/status.h"
+#include "core/checkpoint/contents.h"
+#include "core/checkpoint/index.h"
 #include "storage/checkpoints/checkpoint_file.h"
 #include "storage/files/files.h"
 
 namespace cairn::storage {
 
 /// One thread at a time may use an object. Errors of the system are Other (files/files.h), and so is the
-/// refusal to write a file that would take the disk down to its floor (common/limits.h).
+/// refusal to write a file that would take the disk down to its floor (base/common/limits.h).
 class NewCheckpoint {
  public:
   /// Writes `directory`/checkpoints/`slot`.new, syncs it, reads it back and renames it. It takes long, so it

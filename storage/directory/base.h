@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "common/status.h"
+#include "base/common/status.h"
 #include "storage/checkpoints/base_file.h"
 #include "storage/ledger/ledger.h"
 #include "storage/state/state.h"

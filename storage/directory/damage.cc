@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/check.h"
+#include "base/common/check.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/directory/base.h"
 #include "storage/files/files.h"

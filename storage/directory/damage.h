@@ -14,8 +14,8 @@
 
 #include <string>
 
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
 
 namespace cairn::storage {
 

@@ -8,7 +8,7 @@
 #include <cerrno>
 #include <cstdio>
 
-#include "common/roster.h"
+#include "base/common/roster.h"
 #include "storage/files/quarantine.h"
 #include "storage/ledger/guard.h"
 #include "storage/ledger/ledger.h"

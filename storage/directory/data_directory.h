@@ -17,8 +17,8 @@
 #include <optional>
 #include <string>
 
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
 #include "storage/directory/identity.h"
 #include "storage/files/files.h"
 

@@ -7,7 +7,7 @@
 #include <map>
 #include <optional>
 
-#include "common/check.h"
+#include "base/common/check.h"
 #include "storage/files/files.h"
 #include "storage/ledger/schema.h"
 

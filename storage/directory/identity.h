@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
 
 namespace cairn::storage {
 

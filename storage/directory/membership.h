@@ -6,8 +6,8 @@
 
 #include <string>
 
-#include "common/status.h"
-#include "replica/effects.h"
+#include "base/common/status.h"
+#include "core/replica/effects.h"
 
 namespace cairn::storage {
 

@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/roster.h"
+#include "base/common/roster.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/directory/identity.h"
 #include "storage/files/files.h"

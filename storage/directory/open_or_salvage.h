@@ -17,8 +17,8 @@
 #include <string>
 #include <vector>
 
-#include "common/block.h"
-#include "common/status.h"
+#include "base/common/block.h"
+#include "base/common/status.h"
 #include "storage/directory/data_directory.h"
 #include "storage/ledger/ledger.h"
 #include "storage/salvage/salvage.h"

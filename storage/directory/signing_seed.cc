@@ -6,7 +6,7 @@
 #include <optional>
 #include <system_error>
 
-#include "common/coding.h"
+#include "base/common/coding.h"
 #include "storage/files/files.h"
 #include "storage/files/quarantine.h"
 #include "storage/ledger/schema.h"

@@ -12,8 +12,8 @@
 #include <functional>
 #include <string>
 
-#include "chain/ed25519.h"
-#include "common/status.h"
+#include "base/common/status.h"
+#include "core/chain/ed25519.h"
 #include "storage/directory/data_directory.h"
 
 namespace cairn::storage {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 #include "rocksdb/sst_file_manager.h"
 
 namespace cairn::storage {

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/status.h"
+#include "base/common/status.h"
 #include "storage/files/files.h"
 
 namespace cairn::storage {

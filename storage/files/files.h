@@ -17,8 +17,8 @@
 #include <string_view>
 #include <vector>
 
-#include "common/status.h"
-#include "system/file.h"
+#include "base/common/status.h"
+#include "base/system/file.h"
 
 namespace cairn::storage {
 

@@ -9,7 +9,7 @@
 #include <cerrno>
 #include <cstdio>
 
-#include "common/fatal.h"
+#include "base/common/fatal.h"
 #include "storage/files/files.h"
 
 namespace cairn::storage {

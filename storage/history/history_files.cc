@@ -7,10 +7,10 @@
 #include <cerrno>
 #include <utility>
 
-#include "chain/merkle.h"
-#include "chain/merkle_path.h"
-#include "common/check.h"
-#include "common/coding.h"
+#include "base/common/check.h"
+#include "base/common/coding.h"
+#include "core/chain/merkle.h"
+#include "core/chain/merkle_path.h"
 
 namespace cairn::storage {
 namespace {

@@ -1,10 +1,10 @@
 #pragma once
-// The levels of the history tree (chain/history_tree.h) in the files history/0, history/1, …
+// The levels of the history tree (core/chain/history_tree.h) in the files history/0, history/1, …
 //
 // A file is the plain row of its level's hashes, 32 bytes each: no header, no index. File 0 has whole
 // tiles of 256 hashes only. What follows them is in memory, and comes from the ledger after a start.
 // Nothing is synced, because all of it can be made again. Tiles that the cluster has dropped
-// (chain/kept_tiles.h) are holes in the files, which take no space.
+// (core/chain/kept_tiles.h) are holes in the files, which take no space.
 //
 // This class has no lock and no thread (history_store.h has both).
 
@@ -13,10 +13,10 @@
 #include <string>
 #include <vector>
 
-#include "chain/history_tree.h"
-#include "chain/kept_tiles.h"
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
+#include "core/chain/history_tree.h"
+#include "core/chain/kept_tiles.h"
 #include "storage/files/files.h"
 
 namespace cairn::storage {

@@ -4,9 +4,9 @@
 #include <cstdlib>
 #include <utility>
 
-#include "chain/merkle_path.h"
-#include "checkpoint/contents.h"
-#include "common/coding.h"
+#include "base/common/coding.h"
+#include "core/chain/merkle_path.h"
+#include "core/checkpoint/contents.h"
 #include "storage/checkpoints/base_file.h"
 
 namespace cairn::storage {

@@ -1,5 +1,5 @@
 #pragma once
-// The history tree of a node's chain (chain/history_tree.h), in the directory history/, and the
+// The history tree of a node's chain (core/chain/history_tree.h), in the directory history/, and the
 // signed heads that proofs will need for ever, in history/heads/.
 //
 // The event loop adds each block that it applies; that costs two hashes and touches no file. A
@@ -7,7 +7,7 @@
 // newest blocks after each start, or the whole chain if history/ is missing, damaged or of another
 // chain. Until the tree is whole, the node signs and proves nothing, and does everything else. What the
 // tree lacks of the blocks up to a base comes from the base's file. It keeps the tiles that this file
-// keeps (chain/kept_tiles.h), and gives the space of the others back.
+// keeps (core/chain/kept_tiles.h), and gives the space of the others back.
 
 #include <chrono>
 #include <condition_variable>
@@ -19,8 +19,8 @@
 #include <thread>
 #include <vector>
 
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
 #include "storage/history/history_files.h"
 #include "storage/ledger/ledger.h"
 
@@ -59,7 +59,7 @@ class HistoryStore {
   [[nodiscard]] Progress progress() const;
   /// The root over the first `size` blocks. Nothing if the tree does not cover them yet.
   [[nodiscard]] std::optional<Hash> RootAt(Slot size) const;
-  /// For proofs (chain/merkle_path.h). Nothing for what the tree does not cover yet, for what is
+  /// For proofs (core/chain/merkle_path.h). Nothing for what the tree does not cover yet, for what is
   /// dropped, and for what is damaged: the thread makes that again.
   [[nodiscard]] chain::SubtreeRoot Subtrees() const;
   /// For a checkpoint, on any thread: the entries of the levels, under the same conditions.

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <memory>
 
-#include "chain/block_format.h"
-#include "common/coding.h"
-#include "common/limits.h"
+#include "base/common/coding.h"
+#include "base/common/limits.h"
+#include "core/chain/block_format.h"
 #include "storage/ledger/schema.h"
 
 namespace cairn::storage {

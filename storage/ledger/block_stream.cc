@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 
 namespace cairn::storage {
 namespace {

@@ -15,8 +15,8 @@
 #include <thread>
 #include <vector>
 
-#include "common/block.h"
-#include "common/status.h"
+#include "base/common/block.h"
+#include "base/common/status.h"
 #include "storage/ledger/ledger.h"
 
 namespace cairn::storage {

@@ -8,7 +8,7 @@
 #include <tuple>
 #include <utility>
 
-#include "common/coding.h"
+#include "base/common/coding.h"
 #include "storage/ledger/schema.h"
 
 namespace cairn::storage {

@@ -27,8 +27,8 @@
 #include <optional>
 #include <string>
 
-#include "common/status.h"
-#include "replica/effects.h"
+#include "base/common/status.h"
+#include "core/replica/effects.h"
 #include "storage/files/files.h"
 #include "storage/ledger/schema.h"
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "chain/block_format.h"
-#include "common/coding.h"
+#include "base/common/coding.h"
+#include "core/chain/block_format.h"
 #include "storage/files/rocks.h"
 #include "storage/ledger/ledger_impl.h"
 

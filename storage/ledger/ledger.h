@@ -29,10 +29,10 @@
 #include <string>
 #include <vector>
 
-#include "common/block.h"
-#include "common/status.h"
-#include "common/version.h"
-#include "replica/effects.h"
+#include "base/common/block.h"
+#include "base/common/status.h"
+#include "base/common/version.h"
+#include "core/replica/effects.h"
 
 namespace rocksdb {
 class Env;

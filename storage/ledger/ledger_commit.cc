@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/fatal.h"
+#include "base/common/fatal.h"
 #include "storage/files/background_work.h"
 #include "storage/files/left_open.h"
 #include "storage/files/rocks.h"

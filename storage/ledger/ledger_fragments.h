@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/status.h"
+#include "base/common/status.h"
 #include "storage/files/refusals.h"
 #include "storage/ledger/schema.h"
 

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/system/worker.h"
 #include "rocksdb/db.h"
 #include "rocksdb/write_batch.h"
 #include "storage/files/refusals.h"
@@ -21,7 +22,6 @@
 #include "storage/ledger/reclaimer.h"
 #include "storage/ledger/schema.h"
 #include "storage/ledger/torn_tail.h"
-#include "system/worker.h"
 
 namespace cairn::storage {
 

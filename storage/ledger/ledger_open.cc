@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <set>
 
-#include "common/roster.h"
+#include "base/common/roster.h"
 #include "rocksdb/env.h"
 #include "storage/files/compaction_space.h"
 #include "storage/files/db_out_ptr.h"

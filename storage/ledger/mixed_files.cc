@@ -3,7 +3,7 @@
 #include <charconv>
 #include <utility>
 
-#include "common/coding.h"
+#include "base/common/coding.h"
 #include "rocksdb/write_batch.h"
 #include "storage/files/files.h"
 

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "common/status.h"
+#include "base/common/status.h"
 #include "rocksdb/wal_filter.h"
 #include "storage/ledger/guard.h"
 

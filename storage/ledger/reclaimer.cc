@@ -6,7 +6,7 @@
 #include <thread>
 #include <utility>
 
-#include "common/check.h"
+#include "base/common/check.h"
 #include "rocksdb/compaction_filter.h"
 #include "rocksdb/convenience.h"
 #include "storage/files/compaction_space.h"

@@ -14,10 +14,10 @@
 #include <functional>
 #include <memory>
 
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
+#include "base/system/worker.h"
 #include "rocksdb/db.h"
-#include "system/worker.h"
 
 namespace cairn::storage {
 

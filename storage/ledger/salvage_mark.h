@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <string>
 
-#include "common/status.h"
+#include "base/common/status.h"
 
 namespace cairn::storage {
 

@@ -1,7 +1,7 @@
 #include "storage/ledger/schema.h"
 
-#include "chain/block_format.h"
-#include "chain/sha256.h"
+#include "core/chain/block_format.h"
+#include "core/chain/sha256.h"
 
 namespace cairn::storage {
 namespace {

@@ -4,7 +4,7 @@
 // byte order is chain order.
 //
 //   key      "b" u64 slot                         value   u8 version=1 | encoded block
-//                                                         (chain/block_format.h), or version 2:
+//                                                         (core/chain/block_format.h), or version 2:
 //                                                         its location (block_files.h)
 //   key      "f"                     value   the holes, if there are any
 //   key      "h"                     value   the head
@@ -38,11 +38,11 @@
 #include <string_view>
 #include <vector>
 
-#include "common/block.h"
-#include "common/coding.h"
-#include "common/status.h"
-#include "common/version.h"
-#include "replica/effects.h"
+#include "base/common/block.h"
+#include "base/common/coding.h"
+#include "base/common/status.h"
+#include "base/common/version.h"
+#include "core/replica/effects.h"
 
 namespace cairn::storage {
 

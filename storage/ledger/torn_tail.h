@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "common/status.h"
+#include "base/common/status.h"
 #include "rocksdb/file_system.h"
 
 namespace cairn::storage {

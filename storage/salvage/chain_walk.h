@@ -6,8 +6,8 @@
 #include <optional>
 #include <vector>
 
-#include "common/block.h"
-#include "replica/effects.h"
+#include "base/common/block.h"
+#include "core/replica/effects.h"
 #include "storage/ledger/schema.h"
 
 namespace cairn::storage {

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "common/block.h"
-#include "common/status.h"
+#include "base/common/block.h"
+#include "base/common/status.h"
 #include "storage/ledger/schema.h"
 
 namespace cairn::storage {

@@ -6,7 +6,7 @@
 // matter which files are damaged, nor how a damaged manifest presents the others: a block is right
 // or it is missing. A missing block becomes a hole, which other nodes fill. That holds for an
 // undecided block, too: the head names it by its hash, and the node does not vote until it has that
-// very block again (start/transfer_loop.h), so it then knows all that it had accepted.
+// very block again (node/start/transfer_loop.h), so it then knows all that it had accepted.
 //
 // The walk ends at the base. Pruned blocks that are still in the files are neither copied nor missed.
 //
@@ -40,9 +40,9 @@
 #include <string>
 #include <vector>
 
-#include "common/block.h"
-#include "common/status.h"
-#include "replica/effects.h"
+#include "base/common/block.h"
+#include "base/common/status.h"
+#include "core/replica/effects.h"
 #include "storage/ledger/ledger.h"
 
 namespace cairn::storage {

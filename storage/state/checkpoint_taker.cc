@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "common/check.h"
+#include "base/common/check.h"
 #include "storage/checkpoints/new_checkpoint.h"
 #include "storage/state/frozen_state.h"
 

@@ -14,12 +14,12 @@
 #include <optional>
 #include <string>
 
-#include "chain/history_tree.h"
-#include "common/status.h"
+#include "base/common/status.h"
+#include "base/system/worker.h"
+#include "core/chain/history_tree.h"
 #include "storage/checkpoints/checkpoint_file.h"
 #include "storage/ledger/ledger.h"
 #include "storage/state/state.h"
-#include "system/worker.h"
 
 namespace cairn::storage {
 

@@ -7,8 +7,8 @@
 #include <memory>
 #include <string>
 
-#include "common/status.h"
-#include "kv/table.h"
+#include "base/common/status.h"
+#include "core/kv/table.h"
 #include "storage/state/state_layers.h"
 
 namespace cairn::storage {

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 #include "storage/files/compaction_space.h"
 #include "storage/files/rocks.h"
 #include "storage/state/state_files.h"

@@ -1,9 +1,9 @@
 #include "storage/state/placed_values.h"
 
-#include "common/coding.h"
-#include "kv/record.h"
-#include "kv/store.h"
-#include "kv/table_rows.h"
+#include "base/common/coding.h"
+#include "core/kv/record.h"
+#include "core/kv/store.h"
+#include "core/kv/table_rows.h"
 #include "storage/state/separate_values.h"
 
 namespace cairn::storage {

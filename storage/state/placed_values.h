@@ -1,16 +1,16 @@
 #pragma once
-// Recognizes the states of older releases that lack large values. In format 5, a record (kv/record.h)
+// Recognizes the states of older releases that lack large values. In format 5, a record (core/kv/record.h)
 // may be placed: instead of the value, it has the value's location in its block or in the base.
 //
 //   location  u32 length | u32 offset in the encoded block | u64 XXH3 of the value
 //
-// Such a state must not be served. A start rebuilds it (start/migration.h), and verify compares it.
+// Such a state must not be served. A start rebuilds it (node/start/migration.h), and verify compares it.
 
 #include <cstdint>
 #include <functional>
 #include <string_view>
 
-#include "kv/table.h"
+#include "core/kv/table.h"
 
 namespace cairn::storage {
 

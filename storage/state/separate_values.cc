@@ -5,8 +5,8 @@
 #include <memory>
 #include <vector>
 
-#include "kv/store.h"
-#include "kv/table_rows.h"
+#include "core/kv/store.h"
+#include "core/kv/table_rows.h"
 
 namespace cairn::storage {
 namespace {

@@ -1,10 +1,10 @@
 #pragma once
 // Stores large values apart from their records, because an iterator of RocksDB loads every value that it
-// passes. In a table of format 6 (kv/table_rows.h), a large record becomes three rows:
+// passes. In a table of format 6 (core/kv/table_rows.h), a large record becomes three rows:
 //
 //   00 key   the value
 //   01 key   empty: a marker that the value row exists
-//   key      the separate form of the record (kv/record.h)
+//   key      the separate form of the record (core/kv/record.h)
 //
 // The markers tell the writer which value rows an overlay replaces, without a lookup for each key. Value rows
 // sort first, so that no table block has a small row followed by a large value. Overlays hold whole records.
@@ -14,7 +14,7 @@
 #include <string>
 #include <string_view>
 
-#include "kv/record.h"
+#include "core/kv/record.h"
 #include "rocksdb/db.h"
 #include "storage/state/state_files.h"
 #include "storage/state/state_overlay.h"

@@ -5,9 +5,10 @@
 #include <optional>
 #include <utility>
 
-#include "checkpoint/contents.h"
-#include "common/fatal.h"
-#include "kv/record.h"
+#include "base/common/fatal.h"
+#include "base/system/clock.h"
+#include "core/checkpoint/contents.h"
+#include "core/kv/record.h"
 #include "rocksdb/env.h"
 #include "storage/files/background_work.h"
 #include "storage/files/compaction_space.h"
@@ -16,7 +17,6 @@
 #include "storage/files/left_open.h"
 #include "storage/files/rocks.h"
 #include "storage/state/state_impl.h"
-#include "system/clock.h"
 
 namespace cairn::storage {
 namespace {

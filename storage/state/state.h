@@ -6,7 +6,7 @@
 //   frozen overlay   changes that the writer is writing, if any    memory, never changes
 //   RocksDB          all older blocks                              table files only
 //
-// A merged record (kv/record.h) may continue one of the same key below it: RocksDB merges them when
+// A merged record (core/kv/record.h) may continue one of the same key below it: RocksDB merges them when
 // it reads or compacts, and this class does it for the overlays. Keys that begin with byte 0 or 1 are
 // reserved for large values (separate_values.h).
 //
@@ -22,9 +22,9 @@
 #include <memory>
 #include <string>
 
-#include "checkpoint/file_reader.h"
-#include "common/status.h"
-#include "kv/table.h"
+#include "base/common/status.h"
+#include "core/checkpoint/file_reader.h"
+#include "core/kv/table.h"
 
 namespace rocksdb {
 class Env;

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 #include "storage/files/files.h"
 #include "storage/state/full_merge.h"
 #include "storage/state/state_impl.h"

@@ -22,11 +22,11 @@
 #include <future>
 #include <string>
 
-#include "common/types.h"
+#include "base/common/types.h"
+#include "base/system/clock.h"
+#include "base/system/worker.h"
 #include "storage/files/unused_files.h"
 #include "storage/state/state.h"
-#include "system/clock.h"
-#include "system/worker.h"
 
 namespace cairn::storage {
 

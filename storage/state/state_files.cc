@@ -5,8 +5,8 @@
 #include <optional>
 #include <vector>
 
-#include "common/limits.h"
-#include "kv/record.h"
+#include "base/common/limits.h"
+#include "core/kv/record.h"
 #include "rocksdb/merge_operator.h"
 #include "rocksdb/perf_context.h"
 #include "rocksdb/wal_filter.h"
@@ -27,7 +27,7 @@ constexpr std::size_t kMoreThanAnOverlay = std::size_t{256} << 20;
 /// Bytes of the records that merges on this thread have replaced. RocksDB counts only their compressed size.
 thread_local std::uint64_t replaced_bytes = 0;
 
-/// Merges the records of a key, oldest first (kv/record.h). Only the last value is copied.
+/// Merges the records of a key, oldest first (core/kv/record.h). Only the last value is copied.
 void MergeRecords(std::optional<std::string_view> oldest, const std::vector<rocksdb::Slice>& newer,
                   std::string* merged) {
   std::string_view value;

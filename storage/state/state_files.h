@@ -8,7 +8,7 @@
 #include <mutex>
 #include <string>
 
-#include "common/status.h"
+#include "base/common/status.h"
 #include "rocksdb/db.h"
 #include "rocksdb/listener.h"
 #include "storage/files/refusals.h"

@@ -4,7 +4,7 @@
 #include <memory>
 #include <optional>
 
-#include "kv/record.h"
+#include "core/kv/record.h"
 #include "rocksdb/perf_context.h"
 #include "storage/files/rocks.h"
 #include "storage/state/separate_values.h"

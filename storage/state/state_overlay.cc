@@ -6,8 +6,8 @@
 #include <new>
 #include <utility>
 
-#include "common/check.h"
-#include "kv/record.h"
+#include "base/common/check.h"
+#include "core/kv/record.h"
 
 namespace cairn::storage {
 namespace {

@@ -40,7 +40,7 @@ class Overlay {
   class Entry {
    public:
     [[nodiscard]] std::string_view key() const { return {Bytes(), key_bytes_}; }
-    /// The value is to be merged with what lies below this overlay (kv/record.h).
+    /// The value is to be merged with what lies below this overlay (core/kv/record.h).
     [[nodiscard]] bool merges() const { return merges_; }
     /// Empty if the key is erased.
     [[nodiscard]] std::optional<std::string_view> value() const {

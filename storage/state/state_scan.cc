@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/check.h"
+#include "base/common/check.h"
 #include "storage/state/frozen_state.h"
 #include "storage/state/state.h"
 #include "storage/state/state_impl.h"

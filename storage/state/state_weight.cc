@@ -6,9 +6,9 @@
 #include <string_view>
 #include <utility>
 
-#include "kv/record.h"
-#include "kv/store.h"
-#include "kv/table_rows.h"
+#include "core/kv/record.h"
+#include "core/kv/store.h"
+#include "core/kv/table_rows.h"
 #include "storage/state/state_impl.h"
 
 namespace cairn::storage {

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "common/check.h"
-#include "kv/record.h"
+#include "base/common/check.h"
+#include "core/kv/record.h"
 #include "rocksdb/env.h"
 #include "rocksdb/snapshot.h"
 #include "rocksdb/sst_file_writer.h"

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string>
 
-#include "common/check.h"
-#include "kv/store.h"
+#include "base/common/check.h"
+#include "core/kv/store.h"
 #include "rocksdb/table_properties.h"
 
 namespace cairn::storage {

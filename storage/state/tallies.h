@@ -15,8 +15,8 @@
 #include <string_view>
 #include <vector>
 
-#include "common/coding.h"
-#include "kv/table.h"
+#include "base/common/coding.h"
+#include "core/kv/table.h"
 #include "rocksdb/db.h"
 
 namespace cairn::storage {

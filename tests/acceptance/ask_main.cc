@@ -15,13 +15,13 @@
 #include <algorithm>
 #include <iostream>
 
+#include "api/json/entry_json.h"
+#include "api/json/lease_id.h"
+#include "api/json/transaction_json.h"
 #include "api/transaction_format.h"
+#include "base/text/text.h"
 #include "client/client.h"
 #include "config/cluster.h"
-#include "json/entry_json.h"
-#include "json/lease_id.h"
-#include "json/transaction_json.h"
-#include "text/text.h"
 
 namespace {
 

@@ -4,7 +4,7 @@
 
 #include "api/compaction.h"
 #include "api/transaction_format.h"
-#include "common/limits.h"
+#include "base/common/limits.h"
 
 namespace cairn::api {
 namespace {

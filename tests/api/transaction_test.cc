@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "api/transaction_format.h"
-#include "common/limits.h"
+#include "base/common/limits.h"
 
 namespace cairn::api {
 namespace {

@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "keys/key_file.h"
+#include "base/keys/key_file.h"
 #include "tests/node/fixture.h"
 
 namespace cairn::attacks {

@@ -7,15 +7,15 @@
 #include <utility>
 #include <vector>
 
-#include "backup/file_writer.h"
-#include "chain/block_format.h"
-#include "chain/head.h"
-#include "chain/proof_check.h"
-#include "chain/proof_maker.h"
-#include "checkpoint/contents.h"
-#include "common/coding.h"
-#include "common/retention.h"
-#include "kv/state_machine.h"
+#include "base/common/coding.h"
+#include "base/common/retention.h"
+#include "core/chain/block_format.h"
+#include "core/chain/head.h"
+#include "core/chain/proof_check.h"
+#include "core/chain/proof_maker.h"
+#include "core/checkpoint/contents.h"
+#include "core/kv/state_machine.h"
+#include "formats/backup/file_writer.h"
 #include "tests/chain/history_levels.h"
 #include "tests/chain/signing.h"
 

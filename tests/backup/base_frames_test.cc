@@ -1,10 +1,10 @@
-#include "backup/base_frames.h"
+#include "formats/backup/base_frames.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 
-#include "backup/series_reader.h"
+#include "formats/backup/series_reader.h"
 #include "tests/backup/backup_stage.h"
 
 namespace cairn::backup {

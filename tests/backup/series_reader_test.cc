@@ -1,11 +1,11 @@
-#include "backup/series_reader.h"
+#include "formats/backup/series_reader.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 
-#include "backup/frame_reader.h"
-#include "common/version.h"
+#include "base/common/version.h"
+#include "formats/backup/frame_reader.h"
 #include "tests/backup/backup_stage.h"
 #include "tests/chain/regroup_stage.h"
 

@@ -17,13 +17,13 @@
 #include <utility>
 
 #include "api/transaction_format.h"
+#include "base/system/clock.h"
+#include "base/text/json.h"
+#include "cli/load/histogram.h"
+#include "cli/load/load_work.h"
+#include "cli/load/random_bytes.h"
 #include "client/client.h"
-#include "load/histogram.h"
-#include "load/load_work.h"
-#include "load/random_bytes.h"
-#include "system/clock.h"
 #include "tests/bench/wire.h"
-#include "text/json.h"
 
 namespace {
 

@@ -24,12 +24,12 @@
 #include <string>
 #include <vector>
 
-#include "chain/block_format.h"
-#include "chain/sha256.h"
-#include "common/roster.h"
+#include "base/common/roster.h"
 #include "config/cluster.h"
+#include "core/chain/block_format.h"
+#include "core/chain/sha256.h"
+#include "node/start/start_up.h"
 #include "rocksdb/db.h"
-#include "start/start_up.h"
 #include "storage/files/db_out_ptr.h"
 #include "storage/ledger/ledger_impl.h"
 

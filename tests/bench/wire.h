@@ -10,10 +10,10 @@
 #include <variant>
 #include <vector>
 
-#include "chain/block_format.h"
+#include "base/system/clock.h"
 #include "client/link/client_link.h"
 #include "config/cluster.h"
-#include "system/clock.h"
+#include "core/chain/block_format.h"
 
 namespace cairn::bench {
 

@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
-#include "bolt/file_reader.h"
-#include "bolt/file_writer.h"
+#include "formats/bolt/file_reader.h"
+#include "formats/bolt/file_writer.h"
 #include "tests/bolt/snapshot_sample.h"
 
 namespace cairn::bolt {

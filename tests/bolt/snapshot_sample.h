@@ -5,9 +5,9 @@
 #include <map>
 #include <string>
 
-#include "bolt/etcd_records.h"
-#include "bolt/file_writer.h"
-#include "common/coding.h"
+#include "base/common/coding.h"
+#include "formats/bolt/etcd_records.h"
+#include "formats/bolt/file_writer.h"
 
 namespace cairn::bolt::testing {
 

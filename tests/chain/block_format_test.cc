@@ -1,15 +1,15 @@
-#include "chain/block_format.h"
+#include "core/chain/block_format.h"
 
 #include <gtest/gtest.h>
 
 #include <random>
 #include <string>
 
-#include "chain/merkle.h"
-#include "chain/record.h"
-#include "chain/sha256.h"
-#include "common/coding.h"
-#include "common/limits.h"
+#include "base/common/coding.h"
+#include "base/common/limits.h"
+#include "core/chain/merkle.h"
+#include "core/chain/record.h"
+#include "core/chain/sha256.h"
 #include "tests/chain/leaf.h"
 
 namespace cairn::chain {

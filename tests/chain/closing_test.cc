@@ -1,10 +1,10 @@
-#include "chain/closing.h"
+#include "core/chain/closing.h"
 
 #include <gtest/gtest.h>
 
-#include "chain/block_format.h"
-#include "chain/recovery.h"
-#include "common/version.h"
+#include "base/common/version.h"
+#include "core/chain/block_format.h"
+#include "core/chain/recovery.h"
 
 namespace cairn::chain {
 namespace {

@@ -1,4 +1,4 @@
-#include "chain/demands.h"
+#include "core/chain/demands.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
-#include "chain/ed25519.h"
+#include "core/chain/ed25519.h"
 
 #include <gtest/gtest.h>
 
-#include "common/coding.h"
+#include "base/common/coding.h"
 #include "tests/chain/signing.h"
 
 namespace cairn::chain {

@@ -1,4 +1,4 @@
-#include "chain/fork.h"
+#include "core/chain/fork.h"
 
 #include <gtest/gtest.h>
 

@@ -1,9 +1,9 @@
-#include "chain/head.h"
+#include "core/chain/head.h"
 
 #include <gtest/gtest.h>
 
+#include "base/text/text.h"
 #include "tests/chain/signing.h"
-#include "text/text.h"
 
 namespace cairn::chain {
 namespace {

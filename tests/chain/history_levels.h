@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "chain/history_tree.h"
-#include "chain/merkle.h"
+#include "core/chain/history_tree.h"
+#include "core/chain/merkle.h"
 
 namespace cairn::chain {
 

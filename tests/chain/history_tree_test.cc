@@ -1,11 +1,11 @@
-#include "chain/history_tree.h"
+#include "core/chain/history_tree.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "chain/sha256.h"
-#include "common/coding.h"
+#include "base/common/coding.h"
+#include "core/chain/sha256.h"
 #include "tests/chain/history_levels.h"
 
 namespace cairn::chain {

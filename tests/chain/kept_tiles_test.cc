@@ -1,10 +1,10 @@
-#include "chain/kept_tiles.h"
+#include "core/chain/kept_tiles.h"
 
 #include <gtest/gtest.h>
 
 #include <vector>
 
-#include "chain/history_tree.h"
+#include "core/chain/history_tree.h"
 
 namespace cairn::chain {
 namespace {

@@ -1,4 +1,4 @@
-#include "chain/key_history.h"
+#include "core/chain/key_history.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "chain/known_head.h"
+#include "core/chain/known_head.h"
 
 #include <gtest/gtest.h>
 

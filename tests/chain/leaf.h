@@ -1,13 +1,13 @@
 #pragma once
-// A request's leaf by the letter of its description (src/chain/merkle.h), one step after the other.
+// A request's leaf by the letter of its description (src/core/chain/merkle.h), one step after the other.
 
 #include <string>
 #include <vector>
 
-#include "chain/merkle.h"
-#include "chain/record.h"
-#include "chain/sha256.h"
-#include "common/coding.h"
+#include "base/common/coding.h"
+#include "core/chain/merkle.h"
+#include "core/chain/record.h"
+#include "core/chain/sha256.h"
 
 namespace cairn::chain {
 

@@ -1,4 +1,4 @@
-#include "chain/merkle_path.h"
+#include "core/chain/merkle_path.h"
 
 #include <gtest/gtest.h>
 
@@ -6,10 +6,10 @@
 #include <sstream>
 #include <string>
 
-#include "chain/merkle.h"
+#include "base/text/text.h"
+#include "core/chain/merkle.h"
 #include "tests/chain/leaf.h"
 #include "tests/chain/merkle_vectors.h"
-#include "text/text.h"
 
 namespace cairn::chain {
 namespace {

@@ -1,4 +1,4 @@
-#include "chain/merkle.h"
+#include "core/chain/merkle.h"
 
 #include <gtest/gtest.h>
 
@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "api/transaction_format.h"
-#include "chain/record.h"
-#include "chain/sha256.h"
+#include "core/chain/record.h"
+#include "core/chain/sha256.h"
 #include "tests/chain/leaf.h"
 
 namespace cairn::chain {

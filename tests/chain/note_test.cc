@@ -1,8 +1,8 @@
-#include "chain/note.h"
+#include "core/chain/note.h"
 
 #include <gtest/gtest.h>
 
-#include "chain/ed25519.h"
+#include "core/chain/ed25519.h"
 
 namespace cairn::chain {
 namespace {

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "api/transaction_format.h"
-#include "chain/block_format.h"
-#include "chain/head.h"
-#include "chain/proof_check.h"
-#include "chain/proof_maker.h"
+#include "core/chain/block_format.h"
+#include "core/chain/head.h"
+#include "core/chain/proof_check.h"
+#include "core/chain/proof_maker.h"
 #include "tests/chain/history_levels.h"
 #include "tests/chain/signing.h"
 

@@ -1,8 +1,8 @@
-#include "chain/proof.h"
+#include "core/chain/proof.h"
 
 #include <gtest/gtest.h>
 
-#include "chain/recovery.h"
+#include "core/chain/recovery.h"
 #include "tests/chain/proof_stage.h"
 
 namespace cairn::chain {

@@ -1,10 +1,10 @@
-#include "chain/record.h"
+#include "core/chain/record.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 
 namespace cairn::chain {
 namespace {

@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "chain/block_format.h"
-#include "chain/head.h"
-#include "chain/proof_check.h"
-#include "chain/proof_maker.h"
+#include "core/chain/block_format.h"
+#include "core/chain/head.h"
+#include "core/chain/proof_check.h"
+#include "core/chain/proof_maker.h"
 #include "tests/chain/history_levels.h"
 #include "tests/chain/signing.h"
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "chain/recovery.h"
+#include "core/chain/recovery.h"
 #include "tests/chain/regroup_stage.h"
 
 namespace cairn::chain {

@@ -1,4 +1,4 @@
-#include "chain/sha256.h"
+#include "core/chain/sha256.h"
 
 #include <gtest/gtest.h>
 

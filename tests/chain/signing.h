@@ -4,9 +4,9 @@
 #include <string>
 #include <string_view>
 
-#include "chain/ed25519.h"
-#include "chain/sha256.h"
-#include "common/signers.h"
+#include "base/common/signers.h"
+#include "core/chain/ed25519.h"
+#include "core/chain/sha256.h"
 
 namespace cairn::chain {
 

@@ -1,4 +1,4 @@
-#include "chain/statement.h"
+#include "core/chain/statement.h"
 
 #include <gtest/gtest.h>
 

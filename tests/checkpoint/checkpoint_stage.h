@@ -9,11 +9,11 @@
 #include "api/compaction.h"
 #include "api/lease.h"
 #include "api/transaction_format.h"
-#include "chain/block_format.h"
-#include "checkpoint/contents.h"
-#include "common/roster.h"
-#include "common/signers.h"
-#include "kv/state_machine.h"
+#include "base/common/roster.h"
+#include "base/common/signers.h"
+#include "core/chain/block_format.h"
+#include "core/checkpoint/contents.h"
+#include "core/kv/state_machine.h"
 #include "tests/chain/history_levels.h"
 
 namespace cairn::checkpoint {

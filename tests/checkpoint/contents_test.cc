@@ -1,4 +1,4 @@
-#include "checkpoint/contents.h"
+#include "core/checkpoint/contents.h"
 
 #include <gtest/gtest.h>
 

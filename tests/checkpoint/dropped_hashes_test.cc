@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "checkpoint/contents.h"
-#include "common/retention.h"
+#include "base/common/retention.h"
+#include "core/checkpoint/contents.h"
 #include "tests/checkpoint/checkpoint_stage.h"
 
 namespace cairn::checkpoint {

@@ -1,4 +1,4 @@
-#include "checkpoint/file_reader.h"
+#include "core/checkpoint/file_reader.h"
 
 #include <gtest/gtest.h>
 

@@ -1,13 +1,13 @@
 // The known bytes and digests come from a second program, written from the description of the format.
 // They must never change: chains record such digests.
 
-#include "checkpoint/file_writer.h"
+#include "core/checkpoint/file_writer.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "chain/sha256.h"
+#include "core/chain/sha256.h"
 #include "tests/checkpoint/checkpoint_stage.h"
 
 namespace cairn::checkpoint {

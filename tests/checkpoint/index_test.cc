@@ -1,12 +1,12 @@
-#include "checkpoint/index.h"
+#include "core/checkpoint/index.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 #include <vector>
 
-#include "chain/sha256.h"
-#include "checkpoint/index_parser.h"
+#include "core/chain/sha256.h"
+#include "core/checkpoint/index_parser.h"
 
 namespace cairn::checkpoint {
 namespace {

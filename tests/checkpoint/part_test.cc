@@ -1,11 +1,11 @@
-#include "checkpoint/part.h"
+#include "core/checkpoint/part.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 #include <vector>
 
-#include "chain/sha256.h"
+#include "core/chain/sha256.h"
 
 namespace cairn::checkpoint {
 namespace {

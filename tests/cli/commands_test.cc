@@ -2,9 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "base/common/limits.h"
 #include "cli/command_fixture.h"
-#include "common/limits.h"
-#include "render/render.h"
+#include "cli/render/render.h"
 
 namespace cairn::cli {
 namespace {

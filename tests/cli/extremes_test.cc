@@ -6,12 +6,12 @@
 #include <string>
 #include <vector>
 
+#include "cli/load/load.h"
+#include "cli/render/render.h"
+#include "cli/render/summary.h"
 #include "client/admin.h"
 #include "client/client.h"
 #include "client/fake_cluster.h"
-#include "load/load.h"
-#include "render/render.h"
-#include "render/summary.h"
 
 namespace cairn::cli {
 namespace {

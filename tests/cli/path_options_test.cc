@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "system/home.h"
+#include "base/system/home.h"
 
 namespace cairn::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include <cstdlib>
 #include <sstream>
 
+#include "base/text/json.h"
 #include "tests/common/contains.h"
-#include "text/json.h"
 
 namespace cairn::cli {
 namespace {

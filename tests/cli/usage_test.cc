@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "cli/command_fixture.h"
-#include "render/render.h"
+#include "cli/render/render.h"
 
 namespace cairn::cli {
 namespace {

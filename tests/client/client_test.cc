@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/common/limits.h"
 #include "client/fake_cluster.h"
-#include "common/limits.h"
 
 namespace cairn::client {
 namespace {

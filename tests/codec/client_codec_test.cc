@@ -1,4 +1,4 @@
-#include "codec/client_codec.h"
+#include "net/codec/client_codec.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "codec/sender.h"
+#include "net/codec/sender.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "codec/shared_codec.h"
+#include "net/codec/shared_codec.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "common/by_node.h"
+#include "base/common/by_node.h"
 
 #include <gtest/gtest.h>
 

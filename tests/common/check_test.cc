@@ -1,4 +1,4 @@
-#include "common/check.h"
+#include "base/common/check.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "common/coding.h"
+#include "base/common/coding.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "common/fatal.h"
+#include "base/common/fatal.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>

@@ -1,10 +1,10 @@
-#include "common/members.h"
+#include "base/common/members.h"
 
 #include <gtest/gtest.h>
 
 #include <utility>
 
-#include "common/version.h"
+#include "base/common/version.h"
 
 namespace cairn {
 namespace {

@@ -1,4 +1,4 @@
-#include "common/printable.h"
+#include "base/common/printable.h"
 
 #include <gtest/gtest.h>
 

@@ -1,10 +1,10 @@
-#include "common/retention.h"
+#include "base/common/retention.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "common/version.h"
+#include "base/common/version.h"
 
 namespace cairn {
 namespace {

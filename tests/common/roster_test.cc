@@ -1,4 +1,4 @@
-#include "common/roster.h"
+#include "base/common/roster.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
-#include "common/signers.h"
+#include "base/common/signers.h"
 
 #include <gtest/gtest.h>
 
-#include "common/coding.h"
+#include "base/common/coding.h"
 
 namespace cairn {
 namespace {

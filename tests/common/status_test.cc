@@ -1,4 +1,4 @@
-#include "common/status.h"
+#include "base/common/status.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "common/types.h"
+#include "base/common/types.h"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
-#include "common/limits.h"
-#include "common/version.h"
+#include "base/common/limits.h"
+#include "base/common/version.h"
 
 namespace cairn {
 namespace {

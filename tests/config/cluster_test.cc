@@ -8,7 +8,7 @@
 #include <fstream>
 #include <map>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 #include "config/toml.h"
 #include "tests/storage/temp_directory.h"
 

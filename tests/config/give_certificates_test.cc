@@ -5,12 +5,12 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/keys/authority.h"
+#include "base/system/clock.h"
 #include "config/clients.h"
 #include "config/file_edit.h"
 #include "config/give_keys.h"
 #include "config/members_file.h"
-#include "keys/authority.h"
-#include "system/clock.h"
 #include "tests/storage/temp_directory.h"
 
 namespace cairn::config {

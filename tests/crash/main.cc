@@ -22,10 +22,10 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "core/kv/store.h"
 #include "crash/check.h"
 #include "crash/watchers.h"
 #include "crash/workload.h"
-#include "kv/store.h"
 #include "storage/state/state.h"
 
 namespace {

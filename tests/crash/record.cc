@@ -4,8 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "base/text/text.h"
 #include "crash/lines.h"
-#include "text/text.h"
 
 namespace cairn::crash {
 namespace {

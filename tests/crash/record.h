@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "api/lease.h"
-#include "common/block.h"
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/block.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
 
 namespace cairn::crash {
 

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "api/transaction_format.h"
+#include "base/system/clock.h"
+#include "base/text/text.h"
 #include "client/recipes/kept_lease.h"
-#include "system/clock.h"
-#include "text/text.h"
 
 namespace cairn::crash {
 namespace {

@@ -8,7 +8,7 @@
 #include <variant>
 
 #include "api/transaction_format.h"
-#include "system/clock.h"
+#include "base/system/clock.h"
 
 namespace cairn::crash {
 namespace {

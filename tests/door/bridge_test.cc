@@ -1,4 +1,4 @@
-#include "door/bridge.h"
+#include "node/door/bridge.h"
 
 #include <gtest/gtest.h>
 #include <poll.h>
@@ -10,14 +10,14 @@
 #include <utility>
 #include <vector>
 
-#include "chain/sha256.h"
-#include "common/limits.h"
-#include "door/doors.h"
-#include "door/task.h"
-#include "keys/login_token.h"
-#include "ops/call.h"
-#include "ops/scan.h"
-#include "ops/write.h"
+#include "api/ops/call.h"
+#include "api/ops/scan.h"
+#include "api/ops/write.h"
+#include "base/common/limits.h"
+#include "base/keys/login_token.h"
+#include "core/chain/sha256.h"
+#include "node/door/doors.h"
+#include "node/door/task.h"
 #include "tests/door/node_loop.h"
 
 namespace cairn::door {

@@ -1,4 +1,4 @@
-#include "door/certified_name.h"
+#include "node/door/certified_name.h"
 
 #include <gtest/gtest.h>
 

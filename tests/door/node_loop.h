@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-#include "door/door.h"
+#include "node/door/door.h"
 
 namespace cairn::door::testing {
 

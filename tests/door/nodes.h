@@ -17,10 +17,10 @@
 #include <vector>
 #include <zmq.hpp>
 
-#include "door/native/client_door.h"
 #include "net/peers/peer_network.h"
 #include "net/random_messages.h"
 #include "net/wire/zmq_io.h"
+#include "node/door/native/client_door.h"
 #include "tests/net/ports.h"
 #include "tests/net/strangers.h"
 

@@ -5,7 +5,7 @@
 
 #include <map>
 
-#include "engine/environment.h"
+#include "core/engine/environment.h"
 #include "tests/engine/queue_door.h"
 
 namespace cairn::engine {

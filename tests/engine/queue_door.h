@@ -4,7 +4,7 @@
 #include <deque>
 #include <utility>
 
-#include "door/door.h"
+#include "node/door/door.h"
 
 namespace cairn::engine {
 

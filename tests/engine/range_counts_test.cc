@@ -1,4 +1,4 @@
-#include "engine/range_counts.h"
+#include "core/engine/range_counts.h"
 
 #include <gtest/gtest.h>
 
@@ -6,9 +6,9 @@
 #include <random>
 #include <vector>
 
-#include "chain/block_format.h"
-#include "common/limits.h"
-#include "kv/range.h"
+#include "base/common/limits.h"
+#include "core/chain/block_format.h"
+#include "core/kv/range.h"
 
 namespace cairn::engine {
 namespace {

@@ -1,12 +1,12 @@
 // How a node parks and wakes calls for the past, turn by turn: without sockets, and with the test's clock.
 
-#include "engine/reads.h"
+#include "core/engine/reads.h"
 
 #include <gtest/gtest.h>
 
-#include "chain/block_format.h"
-#include "common/version.h"
-#include "engine/watches.h"
+#include "base/common/version.h"
+#include "core/chain/block_format.h"
+#include "core/engine/watches.h"
 #include "tests/engine/memory_environment.h"
 #include "tests/kv/random_requests.h"
 #include "tests/kv/store_model.h"

@@ -1,4 +1,4 @@
-#include "engine/shares.h"
+#include "core/engine/shares.h"
 
 #include <gtest/gtest.h>
 

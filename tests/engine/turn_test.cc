@@ -1,9 +1,9 @@
-#include "engine/turn.h"
+#include "core/engine/turn.h"
 
 #include <gtest/gtest.h>
 
-#include "chain/block_format.h"
-#include "engine/calls.h"
+#include "core/chain/block_format.h"
+#include "core/engine/calls.h"
 #include "tests/engine/memory_environment.h"
 
 namespace cairn::engine {

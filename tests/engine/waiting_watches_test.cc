@@ -1,4 +1,4 @@
-#include "engine/waiting_watches.h"
+#include "core/engine/waiting_watches.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 #include <random>
 #include <string>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 
 namespace cairn::engine {
 namespace {

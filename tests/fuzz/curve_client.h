@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "common/check.h"
-#include "keys/key.h"
+#include "base/common/check.h"
+#include "base/keys/key.h"
 
 namespace cairn::fuzz {
 

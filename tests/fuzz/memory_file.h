@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/check.h"
+#include "base/common/check.h"
 
 namespace cairn::fuzz {
 

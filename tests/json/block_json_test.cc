@@ -1,12 +1,12 @@
-#include "json/block_json.h"
+#include "api/json/block_json.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "json/entry_json.h"
-#include "json/lease_id.h"
-#include "json/status_json.h"
+#include "api/json/entry_json.h"
+#include "api/json/lease_id.h"
+#include "api/json/status_json.h"
 
 namespace cairn::json {
 namespace {

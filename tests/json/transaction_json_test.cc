@@ -1,4 +1,4 @@
-#include "json/transaction_json.h"
+#include "api/json/transaction_json.h"
 
 #include <gtest/gtest.h>
 

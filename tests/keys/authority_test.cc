@@ -1,4 +1,4 @@
-#include "keys/authority.h"
+#include "base/keys/authority.h"
 
 #include <gtest/gtest.h>
 

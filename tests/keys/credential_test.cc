@@ -1,4 +1,4 @@
-#include "keys/credential.h"
+#include "base/keys/credential.h"
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>

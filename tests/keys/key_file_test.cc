@@ -1,4 +1,4 @@
-#include "keys/key_file.h"
+#include "base/keys/key_file.h"
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>

@@ -1,8 +1,8 @@
-#include "keys/login_token.h"
+#include "base/keys/login_token.h"
 
 #include <gtest/gtest.h>
 
-#include "chain/sha256.h"
+#include "core/chain/sha256.h"
 
 namespace cairn::keys {
 namespace {

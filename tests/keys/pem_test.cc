@@ -1,4 +1,4 @@
-#include "keys/pem.h"
+#include "base/keys/pem.h"
 
 #include <gtest/gtest.h>
 

@@ -1,14 +1,14 @@
-#include "kv/base.h"
+#include "core/kv/base.h"
 
 #include <gtest/gtest.h>
 
 #include <memory>
 #include <vector>
 
-#include "chain/block_format.h"
-#include "common/version.h"
-#include "kv/effects_sweep.h"
-#include "kv/history.h"
+#include "base/common/version.h"
+#include "core/chain/block_format.h"
+#include "core/kv/effects_sweep.h"
+#include "core/kv/history.h"
 #include "tests/kv/random_requests.h"
 
 namespace cairn::kv {

@@ -1,9 +1,9 @@
-#include "kv/changes.h"
+#include "core/kv/changes.h"
 
 #include <gtest/gtest.h>
 
 #include "api/transaction_format.h"
-#include "chain/block_format.h"
+#include "core/chain/block_format.h"
 
 namespace cairn::kv {
 namespace {

@@ -1,4 +1,4 @@
-#include "kv/compare.h"
+#include "core/kv/compare.h"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 #include <random>
 #include <set>
 
-#include "kv/store.h"
+#include "core/kv/store.h"
 
 namespace cairn::kv {
 namespace {

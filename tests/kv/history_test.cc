@@ -1,12 +1,12 @@
-#include "kv/history.h"
+#include "core/kv/history.h"
 
 #include <gtest/gtest.h>
 
 #include <map>
 #include <vector>
 
-#include "chain/block_format.h"
-#include "kv/range.h"
+#include "core/chain/block_format.h"
+#include "core/kv/range.h"
 #include "tests/kv/random_requests.h"
 #include "tests/kv/store_model.h"
 

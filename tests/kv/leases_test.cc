@@ -1,8 +1,8 @@
-#include "kv/leases.h"
+#include "core/kv/leases.h"
 
 #include <gtest/gtest.h>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 
 namespace cairn::kv {
 namespace {

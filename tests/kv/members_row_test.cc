@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "kv/state_machine.h"
+#include "core/kv/state_machine.h"
 #include "paxos/chain_builder.h"
 
 namespace cairn::kv {

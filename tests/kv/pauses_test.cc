@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "chain/block_format.h"
-#include "kv/state_machine.h"
+#include "core/chain/block_format.h"
+#include "core/kv/state_machine.h"
 #include "tests/kv/random_requests.h"
 #include "tests/kv/store_model.h"
 

@@ -1,9 +1,9 @@
-#include "kv/range.h"
+#include "core/kv/range.h"
 
 #include <gtest/gtest.h>
 
-#include "chain/block_format.h"
-#include "common/limits.h"
+#include "base/common/limits.h"
+#include "core/chain/block_format.h"
 
 namespace cairn::kv {
 namespace {

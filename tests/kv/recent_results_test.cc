@@ -1,12 +1,12 @@
-#include "kv/recent_results.h"
+#include "core/kv/recent_results.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
 #include "api/transaction_format.h"
-#include "chain/block_format.h"
-#include "kv/state_machine.h"
+#include "core/chain/block_format.h"
+#include "core/kv/state_machine.h"
 
 namespace cairn::kv {
 namespace {

@@ -1,4 +1,4 @@
-#include "kv/record.h"
+#include "core/kv/record.h"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
-#include "chain/block_format.h"
-#include "kv/state_machine.h"
+#include "core/chain/block_format.h"
+#include "core/kv/state_machine.h"
 
 namespace cairn::kv {
 namespace {

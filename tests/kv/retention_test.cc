@@ -1,4 +1,4 @@
-#include "kv/retention.h"
+#include "core/kv/retention.h"
 
 #include <gtest/gtest.h>
 
@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "api/compaction.h"
-#include "chain/block_format.h"
-#include "kv/state_machine.h"
+#include "core/chain/block_format.h"
+#include "core/kv/state_machine.h"
 
 namespace cairn::kv {
 namespace {

@@ -1,8 +1,8 @@
-#include "kv/sessions.h"
+#include "core/kv/sessions.h"
 
 #include <gtest/gtest.h>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 
 namespace cairn::kv {
 namespace {

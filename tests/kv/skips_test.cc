@@ -1,12 +1,12 @@
-#include "kv/skips.h"
+#include "core/kv/skips.h"
 
 #include <gtest/gtest.h>
 
 #include <vector>
 
 #include "api/compaction.h"
-#include "chain/block_format.h"
-#include "kv/history.h"
+#include "core/chain/block_format.h"
+#include "core/kv/history.h"
 
 namespace cairn::kv {
 namespace {

@@ -1,4 +1,4 @@
-#include "kv/state_machine.h"
+#include "core/kv/state_machine.h"
 
 #include <gtest/gtest.h>
 
@@ -6,9 +6,9 @@
 #include <random>
 #include <string>
 
-#include "chain/block_format.h"
-#include "common/roster.h"
-#include "common/signers.h"
+#include "base/common/roster.h"
+#include "base/common/signers.h"
+#include "core/chain/block_format.h"
 #include "tests/kv/random_requests.h"
 #include "tests/kv/store_model.h"
 

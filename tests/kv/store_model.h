@@ -11,7 +11,7 @@
 #include "api/compaction.h"
 #include "api/lease.h"
 #include "api/transaction_format.h"
-#include "common/block.h"
+#include "base/common/block.h"
 
 namespace cairn::kv {
 

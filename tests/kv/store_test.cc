@@ -1,4 +1,4 @@
-#include "kv/store.h"
+#include "core/kv/store.h"
 
 #include <gtest/gtest.h>
 

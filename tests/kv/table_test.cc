@@ -1,4 +1,4 @@
-#include "kv/table.h"
+#include "core/kv/table.h"
 
 #include <gtest/gtest.h>
 

@@ -1,10 +1,10 @@
-#include "kv/transaction.h"
+#include "core/kv/transaction.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 #include "tests/kv/random_requests.h"
 #include "tests/kv/store_model.h"
 

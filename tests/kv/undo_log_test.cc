@@ -1,12 +1,12 @@
-#include "kv/undo_log.h"
+#include "core/kv/undo_log.h"
 
 #include <gtest/gtest.h>
 
 #include <map>
 #include <vector>
 
-#include "chain/block_format.h"
-#include "kv/range.h"
+#include "core/chain/block_format.h"
+#include "core/kv/range.h"
 #include "tests/kv/random_requests.h"
 
 namespace cairn::kv {

@@ -1,9 +1,9 @@
-#include "kv/version_index.h"
+#include "core/kv/version_index.h"
 
 #include <gtest/gtest.h>
 
-#include "chain/block_format.h"
-#include "kv/state_machine.h"
+#include "core/chain/block_format.h"
+#include "core/kv/state_machine.h"
 
 namespace cairn::kv {
 namespace {

@@ -1,4 +1,4 @@
-#include "load/histogram.h"
+#include "cli/load/histogram.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "load/load_result.h"
+#include "cli/load/load_result.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "load/load.h"
+#include "cli/load/load.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "load/load_work.h"
+#include "cli/load/load_work.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "load/report.h"
+#include "cli/load/report.h"
 
 #include <gtest/gtest.h>
 

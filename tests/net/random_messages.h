@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "api/call.h"
-#include "chain/block_format.h"
-#include "codec/client_codec.h"
+#include "core/chain/block_format.h"
+#include "core/replica/peer_message.h"
+#include "net/codec/client_codec.h"
 #include "net/peers/peer_codec.h"
-#include "replica/peer_message.h"
 
 namespace cairn::net::testing {
 

@@ -5,7 +5,7 @@
 #include <array>
 #include <future>
 
-#include "chain/block_format.h"
+#include "core/chain/block_format.h"
 #include "tests/node/fixture.h"
 
 namespace cairn::node {

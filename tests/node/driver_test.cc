@@ -5,8 +5,8 @@
 
 #include <deque>
 
-#include "door/native/zmtp/listener.h"
 #include "net/peers/peer_codec.h"
+#include "net/zmtp/listener.h"
 #include "tests/node/fixture.h"
 
 namespace cairn::node {

@@ -20,14 +20,14 @@
 #include <variant>
 #include <vector>
 
-#include "chain/block_format.h"
+#include "base/common/roster.h"
 #include "client/link/client_link.h"
-#include "common/roster.h"
 #include "config/cluster.h"
 #include "config/give_keys.h"
 #include "config/own_key.h"
+#include "core/chain/block_format.h"
 #include "node/node.h"
-#include "start/start_up.h"
+#include "node/start/start_up.h"
 #include "tests/net/ports.h"
 #include "tests/storage/temp_directory.h"
 

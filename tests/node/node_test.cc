@@ -5,8 +5,8 @@
 #include <atomic>
 #include <thread>
 
+#include "base/common/limits.h"
 #include "client/client.h"
-#include "common/limits.h"
 #include "tests/node/fixture.h"
 
 namespace cairn::node {

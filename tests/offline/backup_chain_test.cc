@@ -1,13 +1,13 @@
-#include "offline/backup_chain.h"
+#include "cli/offline/backup_chain.h"
 
 #include <gtest/gtest.h>
 
 #include <filesystem>
 
-#include "backup/contents.h"
-#include "offline/new_cluster.h"
-#include "offline/new_cluster_words.h"
-#include "offline/verify.h"
+#include "cli/offline/new_cluster.h"
+#include "cli/offline/new_cluster_words.h"
+#include "cli/offline/verify.h"
+#include "formats/backup/contents.h"
 #include "storage/files/files.h"
 #include "tests/backup/backup_stage.h"
 #include "tests/common/contains.h"

@@ -1,4 +1,4 @@
-#include "offline/backup_files.h"
+#include "cli/offline/backup_files.h"
 
 #include <gtest/gtest.h>
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "text/json.h"
+#include "base/text/json.h"
 
 namespace cairn::offline::testing {
 

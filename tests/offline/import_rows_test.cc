@@ -1,6 +1,6 @@
 // The lines of an export become rows of a table.
 
-#include "offline/import_rows.h"
+#include "cli/offline/import_rows.h"
 
 #include <gtest/gtest.h>
 
@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "common/limits.h"
-#include "kv/store.h"
-#include "offline/import_lines.h"
+#include "base/common/limits.h"
+#include "cli/offline/import_lines.h"
+#include "core/kv/store.h"
 #include "tests/offline/export_sample.h"
 
 namespace cairn::offline {

@@ -1,13 +1,13 @@
-#include "offline/import_snapshot.h"
+#include "cli/offline/import_snapshot.h"
 
 #include <gtest/gtest.h>
 
-#include "chain/sha256.h"
-#include "common/limits.h"
-#include "kv/leases.h"
-#include "kv/store.h"
-#include "offline/import_input.h"
-#include "offline/import_rows.h"
+#include "base/common/limits.h"
+#include "cli/offline/import_input.h"
+#include "cli/offline/import_rows.h"
+#include "core/chain/sha256.h"
+#include "core/kv/leases.h"
+#include "core/kv/store.h"
 #include "tests/bolt/snapshot_sample.h"
 
 namespace cairn::offline {

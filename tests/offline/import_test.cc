@@ -1,12 +1,12 @@
-#include "offline/import.h"
+#include "cli/offline/import.h"
 
 #include <gtest/gtest.h>
 
 #include <filesystem>
 
-#include "common/limits.h"
-#include "offline/import_lines.h"
-#include "offline/verify.h"
+#include "base/common/limits.h"
+#include "cli/offline/import_lines.h"
+#include "cli/offline/verify.h"
 #include "storage/ledger/ledger.h"
 #include "tests/offline/export_sample.h"
 #include "tests/storage/temp_directory.h"

@@ -1,4 +1,4 @@
-#include "offline/inspect.h"
+#include "cli/offline/inspect.h"
 
 #include <gtest/gtest.h>
 

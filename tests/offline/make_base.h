@@ -5,9 +5,9 @@
 #include <memory>
 #include <string>
 
-#include "chain/block_format.h"
-#include "kv/state_machine.h"
-#include "offline/scratch_state.h"
+#include "cli/offline/scratch_state.h"
+#include "core/chain/block_format.h"
+#include "core/kv/state_machine.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/directory/base.h"
 #include "storage/directory/data_directory.h"

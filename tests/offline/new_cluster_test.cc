@@ -1,14 +1,14 @@
-#include "offline/new_cluster.h"
+#include "cli/offline/new_cluster.h"
 
 #include <gtest/gtest.h>
 
 #include <set>
 
-#include "common/version.h"
-#include "offline/new_cluster_words.h"
-#include "offline/new_directories.h"
-#include "offline/survivor_chain.h"
-#include "offline/verify.h"
+#include "base/common/version.h"
+#include "cli/offline/new_cluster_words.h"
+#include "cli/offline/new_directories.h"
+#include "cli/offline/survivor_chain.h"
+#include "cli/offline/verify.h"
 #include "tests/offline/survivor_fixture.h"
 
 namespace cairn::offline {

@@ -1,11 +1,11 @@
-#include "offline/quorum_loss_recovery.h"
+#include "cli/offline/quorum_loss_recovery.h"
 
 #include <gtest/gtest.h>
 
 #include <nlohmann/json.hpp>
 #include <sstream>
 
-#include "common/status.h"
+#include "base/common/status.h"
 #include "storage/directory/open_or_salvage.h"
 #include "tests/offline/survivor_fixture.h"
 

@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "chain/block_format.h"
-#include "common/members.h"
-#include "common/roster.h"
-#include "common/version.h"
+#include "base/common/members.h"
+#include "base/common/roster.h"
+#include "base/common/version.h"
+#include "core/chain/block_format.h"
 #include "storage/directory/data_directory.h"
 #include "storage/ledger/ledger.h"
 #include "tests/storage/ledger_editor.h"

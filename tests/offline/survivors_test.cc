@@ -1,4 +1,4 @@
-#include "offline/survivors.h"
+#include "cli/offline/survivors.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "offline/verify_backup.h"
+#include "cli/offline/verify_backup.h"
 
 #include <gtest/gtest.h>
 #include <sys/resource.h>

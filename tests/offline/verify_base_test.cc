@@ -2,8 +2,8 @@
 
 #include <filesystem>
 
-#include "common/retention.h"
-#include "offline/verify.h"
+#include "base/common/retention.h"
+#include "cli/offline/verify.h"
 #include "tests/offline/make_base.h"
 #include "tests/storage/base_stage.h"
 

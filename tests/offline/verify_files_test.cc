@@ -1,8 +1,8 @@
-#include "offline/verify_files.h"
+#include "cli/offline/verify_files.h"
 
 #include <gtest/gtest.h>
 
-#include "offline/verify.h"
+#include "cli/offline/verify.h"
 #include "storage/directory/signing_seed.h"
 #include "storage/ledger/salvage_mark.h"
 #include "tests/common/contains.h"

@@ -1,8 +1,8 @@
-#include "offline/verify_state.h"
+#include "cli/offline/verify_state.h"
 
 #include <gtest/gtest.h>
 
-#include "common/coding.h"
+#include "base/common/coding.h"
 #include "tests/node/fixture.h"
 
 namespace cairn::offline {

@@ -1,4 +1,4 @@
-#include "offline/verify.h"
+#include "cli/offline/verify.h"
 
 #include <gtest/gtest.h>
 

@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "api/operation.h"
+#include "api/ops/op.h"
+#include "api/ops/session.h"
 #include "api/transaction_format.h"
-#include "chain/block_format.h"
-#include "kv/history.h"
-#include "kv/range.h"
-#include "ops/op.h"
-#include "ops/session.h"
+#include "core/chain/block_format.h"
+#include "core/kv/history.h"
+#include "core/kv/range.h"
 
 namespace cairn::ops::testing {
 

@@ -1,4 +1,4 @@
-#include "ops/find_write.h"
+#include "api/ops/find_write.h"
 
 #include <gtest/gtest.h>
 

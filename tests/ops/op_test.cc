@@ -1,4 +1,4 @@
-#include "ops/op.h"
+#include "api/ops/op.h"
 
 #include <gtest/gtest.h>
 

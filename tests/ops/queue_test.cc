@@ -1,10 +1,10 @@
-#include "ops/queue.h"
+#include "api/ops/queue.h"
 
 #include <gtest/gtest.h>
 
 #include "api/compaction.h"
+#include "api/ops/observer.h"
 #include "ops/fake_node.h"
-#include "ops/observer.h"
 
 namespace cairn::ops::testing {
 namespace {

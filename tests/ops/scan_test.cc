@@ -1,4 +1,4 @@
-#include "ops/scan.h"
+#include "api/ops/scan.h"
 
 #include <gtest/gtest.h>
 
@@ -6,9 +6,9 @@
 #include <random>
 
 #include "api/compaction.h"
-#include "common/limits.h"
+#include "api/ops/versions.h"
+#include "base/common/limits.h"
 #include "ops/fake_node.h"
-#include "ops/versions.h"
 
 namespace cairn::ops::testing {
 namespace {

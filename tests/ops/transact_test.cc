@@ -1,10 +1,10 @@
-#include "ops/transact.h"
+#include "api/ops/transact.h"
 
 #include <gtest/gtest.h>
 
-#include "common/limits.h"
+#include "api/ops/delete_range.h"
+#include "base/common/limits.h"
 #include "kv/random_requests.h"
-#include "ops/delete_range.h"
 #include "ops/fake_node.h"
 
 namespace cairn::ops::testing {

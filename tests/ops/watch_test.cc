@@ -1,9 +1,9 @@
-#include "ops/watch.h"
+#include "api/ops/watch.h"
 
 #include <gtest/gtest.h>
 
 #include "api/compaction.h"
-#include "common/limits.h"
+#include "base/common/limits.h"
 #include "ops/fake_node.h"
 
 namespace cairn::ops::testing {

@@ -1,11 +1,11 @@
-#include "ops/write.h"
+#include "api/ops/write.h"
 
 #include <gtest/gtest.h>
 
 #include <deque>
 
-#include "common/limits.h"
-#include "ops/call.h"
+#include "api/ops/call.h"
+#include "base/common/limits.h"
 #include "ops/fake_node.h"
 
 namespace cairn::ops::testing {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "paxos/acceptor.h"
+#include "core/paxos/acceptor.h"
 #include "paxos/chain_builder.h"
 
 namespace cairn::paxos {

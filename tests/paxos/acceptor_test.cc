@@ -1,4 +1,4 @@
-#include "paxos/acceptor.h"
+#include "core/paxos/acceptor.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "paxos/candidate.h"
+#include "core/paxos/candidate.h"
 
 #include <gtest/gtest.h>
 

@@ -6,10 +6,10 @@
 #include <string_view>
 #include <vector>
 
-#include "chain/block_format.h"
-#include "common/members.h"
-#include "common/version.h"
-#include "paxos/acceptor.h"
+#include "base/common/members.h"
+#include "base/common/version.h"
+#include "core/chain/block_format.h"
+#include "core/paxos/acceptor.h"
 
 namespace cairn::paxos {
 

@@ -1,4 +1,4 @@
-#include "paxos/election.h"
+#include "core/paxos/election.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "paxos/leader.h"
+#include "core/paxos/leader.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "paxos/log.h"
+#include "core/paxos/log.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "paxos/patience.h"
+#include "core/paxos/patience.h"
 
 #include <gtest/gtest.h>
 

@@ -41,7 +41,7 @@ def undecided(stage):
     stage.note(
         f"Red it is. Node {new} asked a majority for what they had accepted before it led, and had to"
         " adopt the newest of that. It could not know whether red had been decided and answered to"
-        " somebody: so it treats it as if it had been (R3 in src/paxos/rules.h)."
+        " somebody: so it treats it as if it had been (R3 in src/core/paxos/rules.h)."
     )
     stage.acknowledged.append("put color red")
     stage.start(leader)

@@ -154,5 +154,5 @@ class FirstScreen(_CloneTest):
 
     def test_the_named_source_files_exist(self):
         paths = re.findall(r"\b(?:src|storage|proto|scripts)/[\w/]+\.\w+", SCREEN)
-        self.assertIn("src/start/replay.cc", paths)
+        self.assertIn("src/node/start/replay.cc", paths)
         self.assertEqual([path for path in paths if not (ROOT / path).is_file()], [])

@@ -11,7 +11,7 @@ from case import ProcessTest, SharedClusterTest
 from health_test import ask
 from tools import require
 
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "src" / "door" / "http" / "page"
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "src/node/door/http/page"
 
 
 class HttpInput(SharedClusterTest):

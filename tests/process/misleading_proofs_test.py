@@ -26,7 +26,7 @@ def forge_absence(head_file, blocks, seed, key):
     lines = top.split("\n")
     body, head = base64.b64decode(lines[1].split()[1]), note[:note.index("\n\n") + 1]
     origin, size, _ = head.split()
-    # The layout is in src/chain/proof.h.
+    # The layout is in src/core/chain/proof.h.
     start = 18 + int.from_bytes(body[14:18], "little") + 5
     record = start + HEADER_BYTES + 9
     path = record + int.from_bytes(body[record - 4:record], "little")

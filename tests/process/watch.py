@@ -77,7 +77,7 @@ def ballot_of(text):
 
 class Judge:
     """Goes through the events of a cluster of `size` nodes, all of them since it began, and notes
-    each breach of the order that the rules of agreement want (src/paxos/rules.h)."""
+    each breach of the order that the rules of agreement want (src/core/paxos/rules.h)."""
 
     def __init__(self, size):
         self.size = size

@@ -1,4 +1,4 @@
-"""Proof files with signed statements (src/chain/statement.h): genuine ones, and forgeries."""
+"""Proof files with signed statements (src/core/chain/statement.h): genuine ones, and forgeries."""
 
 import ed25519
 from chain import b64, seed, sha, text, u8, u32, u64

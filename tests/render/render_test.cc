@@ -1,11 +1,11 @@
-#include "render/render.h"
+#include "cli/render/render.h"
 
 #include <gtest/gtest.h>
 
 #include "api/compaction.h"
-#include "chain/block_format.h"
-#include "common/roster.h"
-#include "common/signers.h"
+#include "base/common/roster.h"
+#include "base/common/signers.h"
+#include "core/chain/block_format.h"
 #include "render/reports.h"
 
 namespace cairn::cli {

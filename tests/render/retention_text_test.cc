@@ -1,9 +1,9 @@
-#include "render/retention_text.h"
+#include "cli/render/retention_text.h"
 
 #include <gtest/gtest.h>
 
-#include "json/block_json.h"
-#include "render/render.h"
+#include "api/json/block_json.h"
+#include "cli/render/render.h"
 #include "render/reports.h"
 
 namespace cairn::cli {

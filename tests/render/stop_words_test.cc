@@ -1,4 +1,4 @@
-#include "render/stop_words.h"
+#include "cli/render/stop_words.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "render/summary.h"
+#include "cli/render/summary.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "replica/batch_delay.h"
+#include "core/replica/batch_delay.h"
 
 #include <gtest/gtest.h>
 

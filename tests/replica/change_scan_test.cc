@@ -1,4 +1,4 @@
-#include "replica/change_scan.h"
+#include "core/replica/proofs/change_scan.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "replica/client_requests.h"
+#include "core/replica/client_requests.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "replica/contacts.h"
+#include "core/replica/members/contacts.h"
 
 #include <gtest/gtest.h>
 

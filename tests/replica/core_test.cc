@@ -1,4 +1,4 @@
-#include "replica/core.h"
+#include "core/replica/core.h"
 
 #include <gtest/gtest.h>
 

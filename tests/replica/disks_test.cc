@@ -1,4 +1,4 @@
-#include "replica/disks.h"
+#include "core/replica/disks.h"
 
 #include <gtest/gtest.h>
 

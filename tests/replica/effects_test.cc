@@ -1,8 +1,8 @@
-#include "replica/effects.h"
+#include "core/replica/effects.h"
 
 #include <gtest/gtest.h>
 
-#include "chain/block_format.h"
+#include "core/chain/block_format.h"
 
 namespace cairn::replica {
 namespace {

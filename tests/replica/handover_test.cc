@@ -1,6 +1,6 @@
 // Handing over, message by message.
 
-#include "replica/handover.h"
+#include "core/replica/handover.h"
 
 #include <gtest/gtest.h>
 

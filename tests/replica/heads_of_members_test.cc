@@ -5,8 +5,8 @@
 #include <memory>
 #include <optional>
 
-#include "chain/head.h"
-#include "replica/heads.h"
+#include "core/chain/head.h"
+#include "core/replica/proofs/heads.h"
 #include "replica/one_node.h"
 #include "tests/chain/signing.h"
 

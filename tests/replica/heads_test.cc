@@ -1,10 +1,10 @@
-#include "replica/heads.h"
+#include "core/replica/proofs/heads.h"
 
 #include <gtest/gtest.h>
 
-#include "chain/head.h"
-#include "chain/recovery.h"
-#include "chain/sha256.h"
+#include "core/chain/head.h"
+#include "core/chain/recovery.h"
+#include "core/chain/sha256.h"
 #include "replica/signing_leader.h"
 
 namespace cairn::replica {

@@ -1,4 +1,4 @@
-#include "replica/lane.h"
+#include "core/replica/lane.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
-#include "replica/lease_clock.h"
+#include "core/replica/leases/lease_clock.h"
 
 #include <gtest/gtest.h>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 
 namespace cairn::replica {
 namespace {

@@ -1,4 +1,4 @@
-#include "replica/lease_rights.h"
+#include "core/replica/leases/lease_rights.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "replica/lease_times.h"
+#include "core/replica/leases/lease_times.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "replica/member_changes.h"
+#include "core/replica/members/member_changes.h"
 
 #include <gtest/gtest.h>
 

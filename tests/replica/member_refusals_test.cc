@@ -1,4 +1,4 @@
-#include "replica/member_refusals.h"
+#include "core/replica/members/member_refusals.h"
 
 #include <gtest/gtest.h>
 

@@ -6,9 +6,9 @@
 #include <variant>
 #include <vector>
 
-#include "kv/table.h"
+#include "core/kv/table.h"
+#include "core/replica/core.h"
 #include "paxos/chain_builder.h"
-#include "replica/core.h"
 
 namespace cairn::replica {
 

@@ -9,11 +9,11 @@
 #include <utility>
 #include <vector>
 
-#include "chain/block_format.h"
-#include "common/roster.h"
-#include "kv/table.h"
+#include "base/common/roster.h"
+#include "core/chain/block_format.h"
+#include "core/kv/table.h"
+#include "core/replica/replica.h"
 #include "paxos/chain_builder.h"
-#include "replica/replica.h"
 
 namespace cairn::replica {
 

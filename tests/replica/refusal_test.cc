@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 #include "replica/one_node.h"
 
 namespace cairn::replica {

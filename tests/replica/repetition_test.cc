@@ -1,4 +1,4 @@
-#include "replica/repetition.h"
+#include "core/replica/repetition.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "replica/replica.h"
+#include "core/replica/replica.h"
 
 #include <gtest/gtest.h>
 

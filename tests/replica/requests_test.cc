@@ -1,4 +1,4 @@
-#include "replica/requests.h"
+#include "core/replica/requests.h"
 
 #include <gtest/gtest.h>
 

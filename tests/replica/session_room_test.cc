@@ -1,4 +1,4 @@
-// Room for sessions runs out (kv/sessions.h): how a leader, a block and a client's node react.
+// Room for sessions runs out (core/kv/sessions.h): how a leader, a block and a client's node react.
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // The leader has the chain name the keys that sign heads, and acceptors check what it says.
 
-#include "common/signers.h"
+#include "base/common/signers.h"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "chain/head.h"
+#include "core/chain/head.h"
 #include "replica/one_node.h"
 
 namespace cairn::replica {

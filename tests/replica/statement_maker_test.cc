@@ -1,9 +1,9 @@
-#include "replica/statement_maker.h"
+#include "core/replica/proofs/statement_maker.h"
 
 #include <gtest/gtest.h>
 
 #include "api/transaction_format.h"
-#include "chain/sha256.h"
+#include "core/chain/sha256.h"
 #include "replica/one_node.h"
 
 namespace cairn::replica {

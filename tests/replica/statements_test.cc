@@ -1,8 +1,8 @@
-#include "replica/statements.h"
+#include "core/replica/proofs/statements.h"
 
 #include <gtest/gtest.h>
 
-#include "chain/sha256.h"
+#include "core/chain/sha256.h"
 #include "replica/signing_leader.h"
 
 namespace cairn::replica {

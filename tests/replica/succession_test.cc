@@ -1,4 +1,4 @@
-#include "replica/succession.h"
+#include "core/replica/proofs/succession.h"
 
 #include <gtest/gtest.h>
 

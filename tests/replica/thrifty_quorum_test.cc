@@ -1,4 +1,4 @@
-#include "replica/thrifty_quorum.h"
+#include "core/replica/thrifty_quorum.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
-#include "replica/upgrade.h"
+#include "core/replica/upgrade.h"
 
 #include <gtest/gtest.h>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 #include "replica/one_node.h"
 
 namespace cairn::replica {

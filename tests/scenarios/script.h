@@ -37,7 +37,7 @@
 #include <string>
 #include <vector>
 
-#include "common/status.h"
+#include "base/common/status.h"
 #include "scenarios/stage.h"
 
 namespace cairn::scenarios {

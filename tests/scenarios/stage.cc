@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "chain/block_format.h"
+#include "core/chain/block_format.h"
 #include "scenarios/words.h"
 
 namespace cairn::scenarios {

@@ -26,8 +26,8 @@
 #include <utility>
 #include <vector>
 
-#include "kv/table.h"
-#include "replica/replica.h"
+#include "core/kv/table.h"
+#include "core/replica/replica.h"
 #include "sim/checkpoint_maker.h"
 #include "sim/disk.h"
 #include "sim/invariants.h"

@@ -1,7 +1,7 @@
 #include "scenarios/words.h"
 
-#include "common/members.h"
-#include "common/roster.h"
+#include "base/common/members.h"
+#include "base/common/roster.h"
 #include "sim/describe.h"
 
 namespace cairn::scenarios {

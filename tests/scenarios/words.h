@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "replica/replica.h"
+#include "core/replica/replica.h"
 
 namespace cairn::scenarios {
 

@@ -1,4 +1,4 @@
-#include "server/console_channel.h"
+#include "cli/server/console_channel.h"
 
 #include <gtest/gtest.h>
 #include <poll.h>

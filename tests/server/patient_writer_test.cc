@@ -1,4 +1,4 @@
-#include "server/patient_writer.h"
+#include "cli/server/patient_writer.h"
 
 #include <gtest/gtest.h>
 

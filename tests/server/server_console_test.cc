@@ -1,4 +1,4 @@
-#include "server/server_console.h"
+#include "cli/server/server_console.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "server/server.h"
+#include "cli/server/server.h"
 
 #include <gtest/gtest.h>
 

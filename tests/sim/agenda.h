@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/types.h"
+#include "base/common/types.h"
 
 namespace cairn::sim {
 

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "api/answer.h"
-#include "common/block.h"
-#include "ops/query.h"
+#include "api/ops/query.h"
+#include "base/common/block.h"
 #include "sim/era.h"
 #include "sim/replay.h"
 

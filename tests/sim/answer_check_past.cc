@@ -5,7 +5,7 @@
 #include <map>
 #include <utility>
 
-#include "kv/history.h"
+#include "core/kv/history.h"
 #include "sim/answer_check.h"
 
 namespace cairn::sim {

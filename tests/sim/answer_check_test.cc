@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "api/lease.h"
-#include "chain/block_format.h"
-#include "chain/closing.h"
+#include "core/chain/block_format.h"
+#include "core/chain/closing.h"
 
 namespace cairn::sim {
 namespace {

@@ -7,7 +7,7 @@
 #include <ostream>
 #include <string>
 
-#include "common/types.h"
+#include "base/common/types.h"
 #include "sim/plan.h"
 #include "sim/situations.h"
 

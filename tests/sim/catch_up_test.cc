@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 #include "sim/load.h"
 #include "sim/scenario.h"
 

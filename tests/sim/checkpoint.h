@@ -6,10 +6,10 @@
 #include <string_view>
 #include <vector>
 
-#include "chain/kept_tiles.h"
-#include "checkpoint/file_reader.h"
-#include "kv/table.h"
-#include "replica/effects.h"
+#include "core/chain/kept_tiles.h"
+#include "core/checkpoint/file_reader.h"
+#include "core/kv/table.h"
+#include "core/replica/effects.h"
 
 namespace cairn::sim {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "checkpoint/contents.h"
+#include "core/checkpoint/contents.h"
 #include "sim/replay.h"
 
 namespace cairn::sim {

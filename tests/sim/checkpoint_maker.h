@@ -1,5 +1,5 @@
 #pragma once
-// Makes the checkpoint files of a world by the real code of src/checkpoint, and remembers all of them.
+// Makes the checkpoint files of a world by the real code of src/core/checkpoint, and remembers all of them.
 
 #include <cstddef>
 #include <cstdint>
@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "chain/history_tree.h"
-#include "common/status.h"
+#include "base/common/status.h"
+#include "core/chain/history_tree.h"
 #include "sim/checkpoint.h"
 #include "sim/disk.h"
 

@@ -8,7 +8,7 @@
 
 #include <array>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 #include "sim/scenario.h"
 
 namespace cairn::sim {
@@ -19,7 +19,7 @@ constexpr std::array<std::uint64_t, 7> kExtremes = {
     1,
     kMaxOpenRequests,
     std::uint64_t{1} << 40,
-    (std::uint64_t{1} << 56) - 1,  // as in codec/wire.h
+    (std::uint64_t{1} << 56) - 1,  // as in net/codec/wire.h
     std::uint64_t{1} << 63,
     ~std::uint64_t{0}};
 constexpr ClientId kFirstStranger = 20'000;

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "replica/peer_message.h"
+#include "core/replica/peer_message.h"
 
 namespace cairn::sim {
 

@@ -8,14 +8,14 @@
 #include <string>
 #include <vector>
 
-#include "chain/ed25519.h"
-#include "chain/sha256.h"
-#include "common/block.h"
-#include "common/coding.h"
-#include "replica/effects.h"
-#include "replica/heads.h"
-#include "replica/replica.h"
-#include "replica/transfer/file_fetch.h"
+#include "base/common/block.h"
+#include "base/common/coding.h"
+#include "core/chain/ed25519.h"
+#include "core/chain/sha256.h"
+#include "core/replica/effects.h"
+#include "core/replica/proofs/heads.h"
+#include "core/replica/replica.h"
+#include "core/replica/transfer/file_fetch.h"
 #include "sim/checkpoint.h"
 
 namespace cairn::sim {

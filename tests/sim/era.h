@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "chain/statement.h"
-#include "common/block.h"
+#include "base/common/block.h"
+#include "core/chain/statement.h"
 #include "sim/history.h"
 
 namespace cairn::sim {

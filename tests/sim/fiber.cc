@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "common/check.h"
+#include "base/common/check.h"
 
 #ifdef CAIRN_ASAN
 #include <sanitizer/common_interface_defs.h>

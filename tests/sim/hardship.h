@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "common/types.h"
+#include "base/common/types.h"
 
 namespace cairn::sim {
 

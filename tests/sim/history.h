@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "common/types.h"
+#include "base/common/types.h"
 
 namespace cairn::sim {
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "chain/history_tree.h"
-#include "replica/replica.h"
+#include "core/chain/history_tree.h"
+#include "core/replica/replica.h"
 #include "sim/disk.h"
 #include "sim/roll.h"
 

@@ -1,6 +1,6 @@
 #pragma once
 // The processor time that a node's turn takes, depending on the work in it. During a turn the node
-// receives nothing: arriving messages are queued, and are taken in the shares that engine/shares.h
+// receives nothing: arriving messages are queued, and are taken in the shares that core/engine/shares.h
 // gives.
 
 #include <algorithm>
@@ -11,8 +11,8 @@
 #include <functional>
 #include <utility>
 
-#include "common/types.h"
-#include "replica/replica.h"
+#include "base/common/types.h"
+#include "core/replica/replica.h"
 
 namespace cairn::sim {
 

@@ -1,4 +1,4 @@
-// From cluster version 2 on, the time of a lease outlasts its leader (replica/lease_times.h).
+// From cluster version 2 on, the time of a lease outlasts its leader (core/replica/leases/lease_times.h).
 
 #include <gtest/gtest.h>
 

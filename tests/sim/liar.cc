@@ -7,7 +7,7 @@
 namespace cairn::sim {
 namespace {
 
-constexpr std::uint64_t kRefused = std::uint64_t{1} << 56;  // as in codec/wire.h
+constexpr std::uint64_t kRefused = std::uint64_t{1} << 56;  // as in net/codec/wire.h
 constexpr std::array<std::uint64_t, 4> kExtremes = {kRefused - 1, kRefused - 2,
                                                     std::uint64_t{1} << 40, 0};
 

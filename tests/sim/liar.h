@@ -16,13 +16,13 @@
 //                      it votes for nothing until it has the answer (doubts.h)
 //
 // In a client's call: an extreme sequence, first_open or session_base hurts only the session of
-// that client (kv/sessions.h); slots of a chain call are limited to the chain; nodes of a fault
+// that client (core/kv/sessions.h); slots of a chain call are limited to the chain; nodes of a fault
 // call must be ids.
 //
 // Not tried: a lie in the content of a vote (I have accepted, I had accepted nothing, this is
 // decided) or of a client's request. No quorum can tell it from the truth.
 
-#include "replica/peer_message.h"
+#include "core/replica/peer_message.h"
 #include "sim/random.h"
 
 namespace cairn::sim {

@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "paxos/election.h"
+#include "core/paxos/election.h"
 #include "sim/client.h"
 #include "sim/scenario.h"
 

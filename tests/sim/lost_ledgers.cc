@@ -4,7 +4,7 @@
 #include <memory>
 #include <vector>
 
-#include "common/types.h"
+#include "base/common/types.h"
 
 namespace cairn::sim {
 namespace {

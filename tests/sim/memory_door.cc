@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "common/check.h"
+#include "base/common/check.h"
 
 namespace cairn::sim {
 namespace {

@@ -1,12 +1,12 @@
 #pragma once
 // The door through which all clients of a simulated node reach its engine. For each range, one limit of a part
-// (kv/part_limits.h) is small by chance, so that a few keys cross each of them.
+// (core/kv/part_limits.h) is small by chance, so that a few keys cross each of them.
 
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
-#include "engine/environment.h"
+#include "core/engine/environment.h"
 #include "sim/world.h"
 #include "tests/engine/queue_door.h"
 

@@ -10,10 +10,10 @@
 #include <utility>
 #include <vector>
 
-#include "common/by_node.h"
-#include "kv/table.h"
-#include "replica/replica.h"
-#include "replica/transfer/startup_transfer.h"
+#include "base/common/by_node.h"
+#include "core/kv/table.h"
+#include "core/replica/replica.h"
+#include "core/replica/transfer/startup_transfer.h"
 #include "sim/disk.h"
 #include "sim/labour.h"
 

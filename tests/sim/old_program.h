@@ -2,9 +2,9 @@
 // The last programs of cluster versions 1 to 4, as their peers see them. Their replica is today's, which
 // speaks that version. These functions do what their codecs did; they do not ask the product what is new.
 
-#include "common/block.h"
-#include "common/version.h"
-#include "replica/peer_message.h"
+#include "base/common/block.h"
+#include "base/common/version.h"
+#include "core/replica/peer_message.h"
 
 namespace cairn::sim {
 

@@ -4,11 +4,11 @@
 #include <string>
 #include <utility>
 
-#include "ops/call.h"
-#include "ops/delete_range.h"
-#include "ops/scan.h"
-#include "ops/transact.h"
-#include "ops/write.h"
+#include "api/ops/call.h"
+#include "api/ops/delete_range.h"
+#include "api/ops/scan.h"
+#include "api/ops/transact.h"
+#include "api/ops/write.h"
 #include "sim/range_reader.h"
 
 namespace cairn::sim {

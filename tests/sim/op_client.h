@@ -1,5 +1,5 @@
 #pragma once
-// A client that runs the objects of src/ops: two at a time in one session, with deadlines and cancellations.
+// A client that runs the objects of src/api/ops: two at a time in one session, with deadlines and cancellations.
 // The chain is the witness of all that they return (answer_check.h), and single keys also enter the history.
 // Its clock leaps by chance, so that the session is renewed.
 
@@ -7,9 +7,9 @@
 #include <memory>
 #include <vector>
 
+#include "api/ops/session.h"
+#include "api/ops/watch.h"
 #include "kv/random_requests.h"
-#include "ops/session.h"
-#include "ops/watch.h"
 #include "sim/answer_check.h"
 #include "sim/history.h"
 #include "sim/op_driver.h"

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/ops/call.h"
 #include "api/transaction_format.h"
-#include "ops/call.h"
 
 namespace cairn::sim {
 

@@ -1,5 +1,5 @@
 #pragma once
-// Drives one op of src/ops at a time in virtual time, as a door does, but over the simulator's connections. Its
+// Drives one op of src/api/ops at a time in virtual time, as a door does, but over the simulator's connections. Its
 // calls may go to any node, be held up for seconds, or meet a node of the last release. Results of
 // transactions are cut or forgotten by chance, as large and old ones are.
 
@@ -7,7 +7,7 @@
 #include <memory>
 #include <optional>
 
-#include "ops/op.h"
+#include "api/ops/op.h"
 #include "sim/doors.h"
 #include "sim/random.h"
 #include "sim/world.h"

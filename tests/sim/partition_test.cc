@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "paxos/election.h"
+#include "core/paxos/election.h"
 #include "sim/client.h"
 #include "sim/scenario.h"
 

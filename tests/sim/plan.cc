@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/check.h"
+#include "base/common/check.h"
 #include "sim/changes.h"
 #include "sim/prunes.h"
 #include "sim/upgrades.h"
@@ -509,7 +509,7 @@ Plan PlanOf(std::uint64_t seed) {
   if (seed % kPlansAHardship == 0) {
     plan.hardship = HardshipOf(seed);
     if (plan.world.nodes == 2) {
-      // A third retry makes an outage (paxos/patience.h), which takes the majority from two nodes.
+      // A third retry makes an outage (core/paxos/patience.h), which takes the majority from two nodes.
       plan.hardship->most_retries = 2;
     }
     plan.world.max_sessions = 1000;  // or its clients would be refused for lack of room

@@ -66,7 +66,7 @@ struct Plan {
   std::size_t clients = 1;
   bool real_clients = false;  ///< Those of src/client, behind doors (doors.h).
   bool ops =
-      false;  ///< One more client runs the objects of src/ops, and cancels some (op_client.h).
+      false;  ///< One more client runs the objects of src/api/ops, and cancels some (op_client.h).
   Micros duration = 0;  ///< Of the faults; afterwards all is healed.
   std::vector<Fault> faults;
   /// For plans in which work takes time (WorldOptions::labour): the number of open questions for

@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 
 namespace cairn::sim {
 namespace {

@@ -1,9 +1,9 @@
 #pragma once
-// One process run of a simulated node: the engine that ships (src/engine), with the world's clock, network and
+// One process run of a simulated node: the engine that ships (src/core/engine), with the world's clock, network and
 // disk behind its interfaces. The hooks of the turn check the invariants.
 
-#include "engine/calls.h"
-#include "engine/turn.h"
+#include "core/engine/calls.h"
+#include "core/engine/turn.h"
 #include "sim/memory_door.h"
 #include "sim/world.h"
 

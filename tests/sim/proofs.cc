@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "chain/closing.h"
-#include "chain/head.h"
+#include "core/chain/closing.h"
+#include "core/chain/head.h"
 #include "sim/insist.h"
 
 namespace cairn::sim {

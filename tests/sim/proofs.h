@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "chain/history_tree.h"
-#include "chain/proof_check.h"
-#include "chain/proof_maker.h"
+#include "core/chain/history_tree.h"
+#include "core/chain/proof_check.h"
+#include "core/chain/proof_maker.h"
 #include "sim/world.h"
 
 namespace cairn::sim {

@@ -4,7 +4,7 @@
 #include <span>
 #include <string_view>
 
-#include "common/coding.h"
+#include "base/common/coding.h"
 
 namespace cairn::sim {
 namespace {

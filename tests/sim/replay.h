@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "kv/state_machine.h"
+#include "core/kv/state_machine.h"
 #include "kv/store_model.h"
 #include "sim/retention_model.h"
 #include "sim/roll.h"

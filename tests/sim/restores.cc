@@ -5,8 +5,8 @@
 #include <utility>
 #include <variant>
 
-#include "backup/file_writer.h"
-#include "chain/closing.h"
+#include "core/chain/closing.h"
+#include "formats/backup/file_writer.h"
 #include "sim/proofs.h"
 
 namespace cairn::sim {

@@ -1,5 +1,5 @@
 #pragma once
-// An operator's backups, and the loss of the whole cluster. The files are those of src/backup, in memory,
+// An operator's backups, and the loss of the whole cluster. The files are those of src/formats/backup, in memory,
 // and the closing block is that of `cairn restore` and `cairn recover`.
 
 #include <cstdint>
@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/series_reader.h"
+#include "formats/backup/series_reader.h"
 #include "sim/random.h"
 #include "sim/world.h"
 

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "chain/closing.h"
+#include "core/chain/closing.h"
 
 namespace cairn::sim {
 

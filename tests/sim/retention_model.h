@@ -2,8 +2,8 @@
 // The records of pruning in a decided chain, judged without the product's rules: a leader seals only those
 // that the policy allows, and each of them has an effect.
 
-#include "common/block.h"
-#include "common/retention.h"
+#include "base/common/block.h"
+#include "base/common/retention.h"
 
 namespace cairn::sim {
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <span>
 
-#include "common/signers.h"
+#include "base/common/signers.h"
 
 namespace cairn::sim {
 

@@ -1,15 +1,15 @@
 #pragma once
 // The members by a chain, as the simulator reads them. It shares only the decoders with the product, and
-// none of the rules of common/members.h.
+// none of the rules of base/common/members.h.
 
 #include <bitset>
 #include <map>
 #include <set>
 #include <vector>
 
-#include "common/block.h"
-#include "common/members.h"
-#include "common/roster.h"
+#include "base/common/block.h"
+#include "base/common/members.h"
+#include "base/common/roster.h"
 
 namespace cairn::sim {
 

@@ -1,4 +1,4 @@
-// Nodes that lack something for their replay (replica/transfer/startup_transfer.h).
+// Nodes that lack something for their replay (core/replica/transfer/startup_transfer.h).
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 #include <span>
 #include <string_view>
 
-#include "chain/sha256.h"
+#include "core/chain/sha256.h"
 
 namespace cairn::sim {
 namespace {

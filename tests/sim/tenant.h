@@ -1,6 +1,6 @@
 #pragma once
 // Leases in the simulator. A tenant holds leases beside the other clients, and checks that none ends
-// early. EndsInTime checks that a lease does not end late while leaders change (replica/lease_times.h).
+// early. EndsInTime checks that a lease does not end late while leaders change (core/replica/leases/lease_times.h).
 
 #include <memory>
 #include <optional>

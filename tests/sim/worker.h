@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/types.h"
+#include "base/common/types.h"
 
 namespace cairn::sim {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "chain/block_format.h"
-#include "common/limits.h"
+#include "base/common/limits.h"
+#include "core/chain/block_format.h"
 #include "sim/process.h"
 
 namespace cairn::sim {

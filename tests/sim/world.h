@@ -15,11 +15,11 @@
 #include <string>
 #include <vector>
 
-#include "common/by_node.h"
-#include "door/door.h"
-#include "kv/table.h"
-#include "replica/lane.h"
-#include "replica/replica.h"
+#include "base/common/by_node.h"
+#include "core/kv/table.h"
+#include "core/replica/lane.h"
+#include "core/replica/replica.h"
+#include "node/door/door.h"
 #include "sim/agenda.h"
 #include "sim/checkpoint_maker.h"
 #include "sim/disk.h"

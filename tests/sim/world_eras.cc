@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "replica/upgrade.h"
+#include "core/replica/upgrade.h"
 #include "sim/world.h"
 
 namespace cairn::sim {

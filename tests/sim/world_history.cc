@@ -1,6 +1,6 @@
-// What the nodes of a world sign: heads of the history (replica/heads.h).
+// What the nodes of a world sign: heads of the history (core/replica/proofs/heads.h).
 
-#include "chain/head.h"
+#include "core/chain/head.h"
 #include "sim/world.h"
 
 namespace cairn::sim {

@@ -1,4 +1,4 @@
-// The driver of the files that the replicas of a world fetch (replica/transfer/install.h), and the rules of P4.
+// The driver of the files that the replicas of a world fetch (core/replica/transfer/install.h), and the rules of P4.
 
 #include <string>
 #include <utility>

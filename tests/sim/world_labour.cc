@@ -5,7 +5,7 @@
 #include <limits>
 #include <utility>
 
-#include "engine/shares.h"
+#include "core/engine/shares.h"
 #include "sim/world.h"
 
 namespace cairn::sim {

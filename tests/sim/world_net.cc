@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/limits.h"
-#include "replica/lane.h"
+#include "base/common/limits.h"
+#include "core/replica/lane.h"
 #include "sim/describe.h"
 #include "sim/liar.h"
 #include "sim/old_program.h"
@@ -19,7 +19,7 @@ constexpr Micros kLongestStep = 100'000;
 constexpr Micros kLeastRetry = 200'000;
 constexpr Micros kRepeatEvery = 40'000;
 
-/// Whether the network must not duplicate the message (replica/peer_message.h).
+/// Whether the network must not duplicate the message (core/replica/peer_message.h).
 bool OnlyOnce(const replica::Message& message) { return !replica::IsSaidAgain(message); }
 
 }  // namespace

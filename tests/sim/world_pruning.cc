@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "kv/effects_sweep.h"
+#include "core/kv/effects_sweep.h"
 #include "sim/describe.h"
 #include "sim/process.h"
 #include "sim/replay.h"

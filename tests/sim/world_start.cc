@@ -1,4 +1,4 @@
-// The start of a node that lacks something for its replay (replica/transfer/startup_transfer.h), and the
+// The start of a node that lacks something for its replay (core/replica/transfer/startup_transfer.h), and the
 // rules for what it does to its disk.
 
 #include <algorithm>
@@ -13,7 +13,7 @@ namespace {
 
 using Outcome = replica::StartupTransfer::Outcome;
 
-/// As in start/transfer_loop.cc.
+/// As in node/start/transfer_loop.cc.
 constexpr Micros kTransferPoll = 50'000;
 
 }  // namespace

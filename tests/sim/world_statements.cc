@@ -1,8 +1,8 @@
-// The statements that the nodes of a world compute and sign (replica/statements.h).
+// The statements that the nodes of a world compute and sign (core/replica/proofs/statements.h).
 
 #include <utility>
 
-#include "chain/sha256.h"
+#include "core/chain/sha256.h"
 #include "sim/process.h"
 #include "sim/world.h"
 
@@ -12,7 +12,7 @@ namespace {
 constexpr double kStatementsInATick = 0.005;
 constexpr std::string_view kStrayKey = "!stray";
 
-/// Puts the key through the store, because reads skip a row in a known gap (kv/gaps.h). The undo log
+/// Puts the key through the store, because reads skip a row in a known gap (core/kv/gaps.h). The undo log
 /// does not record this put.
 void PutStrayKey(const kv::StateMachine& machine) {
   auto& store = const_cast<kv::Store&>(machine.store());  // NOLINT(*-const-cast)

@@ -13,8 +13,8 @@
 #include <iostream>
 #include <limits>
 
+#include "node/start/start_up.h"
 #include "refusals/refuse.h"
-#include "start/start_up.h"
 #include "tests/node/fixture.h"
 
 namespace cairn::start {

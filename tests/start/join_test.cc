@@ -1,4 +1,4 @@
-#include "start/join.h"
+#include "node/start/join.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "start/needs.h"
+#include "node/start/needs.h"
 
 #include <gtest/gtest.h>
 #include <sys/resource.h>

@@ -1,4 +1,4 @@
-#include "start/replay.h"
+#include "node/start/replay.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "start/start_up.h"
+#include "node/start/start_up.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include <memory>
 #include <optional>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 #include "rocksdb/env.h"
 #include "tests/common/contains.h"
 #include "tests/node/fixture.h"

@@ -1,4 +1,4 @@
-#include "start/transfer_loop.h"
+#include "node/start/transfer_loop.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 #include <atomic>
 #include <thread>
 
-#include "replica/transfer/startup_transfer.h"
+#include "core/replica/transfer/startup_transfer.h"
 #include "tests/common/contains.h"
 #include "tests/node/fixture.h"
 #include "tests/storage/chains.h"

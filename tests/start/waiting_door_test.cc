@@ -1,4 +1,4 @@
-#include "start/waiting_door.h"
+#include "node/start/waiting_door.h"
 
 #include <gtest/gtest.h>
 

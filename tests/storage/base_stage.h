@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "checkpoint/contents.h"
-#include "common/version.h"
+#include "base/common/version.h"
+#include "core/checkpoint/contents.h"
 #include "storage/directory/base.h"
 #include "tests/kv/random_requests.h"
 #include "tests/node/fixture.h"

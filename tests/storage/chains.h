@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "chain/block_format.h"
-#include "replica/effects.h"
+#include "core/chain/block_format.h"
+#include "core/replica/effects.h"
 #include "storage/ledger/ledger.h"
 
 namespace cairn::storage {

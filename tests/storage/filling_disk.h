@@ -5,7 +5,7 @@
 #include <chrono>
 #include <thread>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 #include "rocksdb/file_system.h"
 
 namespace cairn::storage {

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "chain/block_format.h"
-#include "kv/store.h"
-#include "kv/table_rows.h"
+#include "core/chain/block_format.h"
+#include "core/kv/store.h"
+#include "core/kv/table_rows.h"
 #include "storage/ledger/block_files.h"
 #include "storage/state/state.h"
 #include "tests/storage/ledger_editor.h"

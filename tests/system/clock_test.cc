@@ -1,4 +1,4 @@
-#include "system/clock.h"
+#include "base/system/clock.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "system/descriptors.h"
+#include "base/system/descriptors.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "system/home.h"
+#include "base/system/home.h"
 
 #include <gtest/gtest.h>
 #include <pwd.h>

@@ -1,4 +1,4 @@
-#include "system/ownership.h"
+#include "base/system/ownership.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "system/progress.h"
+#include "base/system/progress.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "system/scratch_file.h"
+#include "base/system/scratch_file.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "system/signal_name.h"
+#include "base/system/signal_name.h"
 
 #include <gtest/gtest.h>
 

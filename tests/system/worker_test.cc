@@ -1,4 +1,4 @@
-#include "system/worker.h"
+#include "base/system/worker.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
-#include "terminal/command_line.h"
+#include "cli/terminal/command_line.h"
 
 #include <gtest/gtest.h>
 
-#include "text/text.h"
+#include "base/text/text.h"
 
 namespace cairn::terminal {
 namespace {

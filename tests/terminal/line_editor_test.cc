@@ -1,4 +1,4 @@
-#include "terminal/line_editor.h"
+#include "cli/terminal/line_editor.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

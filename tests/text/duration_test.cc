@@ -1,4 +1,4 @@
-#include "text/duration.h"
+#include "base/text/duration.h"
 
 #include <gtest/gtest.h>
 

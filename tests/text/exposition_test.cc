@@ -1,4 +1,4 @@
-#include "text/exposition.h"
+#include "base/text/exposition.h"
 
 #include <gtest/gtest.h>
 

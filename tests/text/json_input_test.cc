@@ -1,4 +1,4 @@
-#include "text/json_input.h"
+#include "base/text/json_input.h"
 
 #include <gtest/gtest.h>
 

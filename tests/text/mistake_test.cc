@@ -1,4 +1,4 @@
-#include "text/mistake.h"
+#include "base/text/mistake.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "text/nearest.h"
+#include "base/text/nearest.h"
 
 #include <gtest/gtest.h>
 

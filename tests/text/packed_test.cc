@@ -1,4 +1,4 @@
-#include "text/packed.h"
+#include "base/text/packed.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
-#include "text/time_input.h"
+#include "base/text/time_input.h"
 
 #include <gtest/gtest.h>
 
-#include "text/text.h"
+#include "base/text/text.h"
 
 namespace cairn::text {
 namespace {

@@ -10,14 +10,14 @@
 #include <memory>
 #include <utility>
 
+#include "base/common/limits.h"
+#include "base/text/plural.h"
+#include "base/text/text.h"
 #include "cli/invocation.h"
+#include "cli/load/report.h"
+#include "cli/render/summary.h"
 #include "client/roll.h"
-#include "common/limits.h"
-#include "load/report.h"
 #include "net/wire/tcp.h"
-#include "render/summary.h"
-#include "text/plural.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

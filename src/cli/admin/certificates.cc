@@ -5,11 +5,11 @@
 #include <ostream>
 #include <string>
 
+#include "base/text/json.h"
+#include "base/text/text.h"
 #include "cli/verb.h"
 #include "config/cluster.h"
 #include "config/give_certificates.h"
-#include "text/json.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

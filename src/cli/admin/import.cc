@@ -9,17 +9,17 @@
 #include <utility>
 #include <vector>
 
+#include "base/system/clock.h"
+#include "base/system/progress.h"
+#include "base/text/plural.h"
+#include "base/text/text.h"
+#include "cli/offline/import.h"
+#include "cli/offline/import_input.h"
+#include "cli/offline/new_cluster_words.h"
+#include "cli/offline/new_place.h"
 #include "cli/verb.h"
 #include "config/cluster.h"
 #include "config/members_file.h"
-#include "offline/import.h"
-#include "offline/import_input.h"
-#include "offline/new_cluster_words.h"
-#include "offline/new_place.h"
-#include "system/clock.h"
-#include "system/progress.h"
-#include "text/plural.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

@@ -12,16 +12,16 @@
 #include <utility>
 #include <vector>
 
+#include "base/system/file.h"
+#include "base/text/json.h"
+#include "base/text/text.h"
 #include "cli/dev/dev_file.h"
+#include "cli/offline/new_cluster_words.h"
 #include "client/link/acquaintance.h"
 #include "config/find_cluster_file.h"
 #include "config/host.h"
 #include "config/members_file.h"
-#include "offline/new_cluster_words.h"
 #include "storage/files/files.h"
-#include "system/file.h"
-#include "text/json.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

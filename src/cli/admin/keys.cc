@@ -6,7 +6,9 @@
 #include <ostream>
 #include <utility>
 
-#include "chain/sha256.h"
+#include "base/keys/key_file.h"
+#include "base/keys/node_name.h"
+#include "base/text/json.h"
 #include "cli/admin/certificates.h"
 #include "cli/admin/reload.h"
 #include "cli/verb.h"
@@ -14,9 +16,7 @@
 #include "config/cluster.h"
 #include "config/give_keys.h"
 #include "config/members_file.h"
-#include "keys/key_file.h"
-#include "keys/node_name.h"
-#include "text/json.h"
+#include "core/chain/sha256.h"
 
 namespace cairn::cli {
 namespace {

@@ -1,5 +1,5 @@
 #pragma once
-// `cairn keys`: makes and shows the keys of nodes and clients (keys/key_file.h).
+// `cairn keys`: makes and shows the keys of nodes and clients (base/keys/key_file.h).
 
 #include <CLI/CLI.hpp>
 

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "cli/render/members_text.h"
 #include "config/add_entry.h"
 #include "config/members_file.h"
-#include "render/members_text.h"
 
 namespace cairn::cli {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <string>
 
+#include "base/text/json.h"
 #include "client/operation.h"
-#include "text/json.h"
 
 namespace cairn::cli {
 

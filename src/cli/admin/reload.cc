@@ -6,11 +6,11 @@
 #include <string>
 #include <vector>
 
+#include "base/common/printable.h"
+#include "base/text/json.h"
+#include "base/text/text.h"
 #include "client/admin.h"
-#include "common/printable.h"
 #include "config/members_file.h"
-#include "text/json.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

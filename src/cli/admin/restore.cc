@@ -9,20 +9,20 @@
 #include <utility>
 #include <vector>
 
+#include "base/system/clock.h"
+#include "base/system/progress.h"
+#include "base/text/plural.h"
+#include "base/text/text.h"
+#include "base/text/time_input.h"
 #include "cli/backup/backup_commands.h"
+#include "cli/offline/backup_chain.h"
+#include "cli/offline/new_cluster.h"
+#include "cli/offline/new_cluster_words.h"
 #include "cli/proofs/proof_file.h"
+#include "cli/render/render.h"
 #include "cli/verb.h"
 #include "config/cluster.h"
 #include "config/members_file.h"
-#include "offline/backup_chain.h"
-#include "offline/new_cluster.h"
-#include "offline/new_cluster_words.h"
-#include "render/render.h"
-#include "system/clock.h"
-#include "system/progress.h"
-#include "text/plural.h"
-#include "text/text.h"
-#include "text/time_input.h"
 
 namespace cairn::cli {
 namespace {

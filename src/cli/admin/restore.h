@@ -1,12 +1,12 @@
 #pragma once
 // `cairn restore FILE… --out DIR`: makes the data directories of a whole cluster from a backup
-// (offline/new_cluster.h). It needs no running node, and changes nothing that exists.
+// (cli/offline/new_cluster.h). It needs no running node, and changes nothing that exists.
 
 #include <CLI/CLI.hpp>
 #include <optional>
 
+#include "base/common/types.h"
 #include "cli/streams.h"
-#include "common/types.h"
 
 namespace cairn::cli {
 

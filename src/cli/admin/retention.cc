@@ -2,10 +2,10 @@
 
 #include <ostream>
 
+#include "base/text/lines.h"
+#include "base/text/text.h"
 #include "cli/admin/retention_orders.h"
 #include "cli/locks/end_signal.h"
-#include "text/lines.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

@@ -4,10 +4,10 @@
 #include <vector>
 
 #include "api/erasure.h"
+#include "api/json/status_json.h"
+#include "base/text/text.h"
+#include "cli/render/retention_text.h"
 #include "client/erasure.h"
-#include "json/status_json.h"
-#include "render/retention_text.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

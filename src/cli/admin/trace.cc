@@ -9,11 +9,11 @@
 #include <set>
 #include <utility>
 
+#include "base/text/text.h"
+#include "cli/render/colours.h"
 #include "cli/verb.h"
 #include "client/roll.h"
 #include "client/trace_feed.h"
-#include "render/colours.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

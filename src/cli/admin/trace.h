@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "base/text/json.h"
 #include "cli/admin/trace_merge.h"
 #include "cli/streams.h"
-#include "text/json.h"
 
 namespace cairn::cli {
 

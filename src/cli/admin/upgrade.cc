@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "common/version.h"
-#include "text/text.h"
+#include "base/common/version.h"
+#include "base/text/text.h"
 
 namespace cairn::cli {
 namespace {

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "api/situation.h"
-#include "chain/block_format.h"
+#include "base/text/plural.h"
+#include "base/text/text.h"
 #include "client/admin.h"
 #include "client/roll.h"
-#include "text/plural.h"
-#include "text/text.h"
+#include "core/chain/block_format.h"
 
 namespace cairn::cli {
 namespace {

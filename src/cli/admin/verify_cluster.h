@@ -13,9 +13,9 @@
 #include <string>
 #include <vector>
 
+#include "base/text/json.h"
+#include "cli/render/render.h"
 #include "client/client.h"
-#include "render/render.h"
-#include "text/json.h"
 
 namespace cairn::cli {
 

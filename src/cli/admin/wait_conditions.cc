@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/text.h"
+#include "cli/render/summary.h"
 #include "client/roll.h"
-#include "render/summary.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

@@ -4,11 +4,11 @@
 #include <string>
 #include <vector>
 
+#include "base/common/printable.h"
+#include "base/text/text.h"
 #include "cli/backup/export.h"
 #include "cli/backup/make_backup.h"
-#include "common/printable.h"
-#include "offline/verify_backup.h"
-#include "text/text.h"
+#include "cli/offline/verify_backup.h"
 
 namespace cairn::cli {
 namespace {

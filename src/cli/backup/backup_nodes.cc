@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "backup/contents.h"
-#include "common/coding.h"
-#include "text/text.h"
+#include "base/common/coding.h"
+#include "base/text/text.h"
+#include "formats/backup/contents.h"
 
 namespace cairn::cli {
 namespace {

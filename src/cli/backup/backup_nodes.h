@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "backup/format.h"
-#include "chain/proof_check.h"
 #include "client/client.h"
+#include "core/chain/proof_check.h"
+#include "formats/backup/format.h"
 
 namespace cairn::cli {
 

@@ -4,9 +4,9 @@
 #include <fstream>
 #include <system_error>
 
-#include "backup/frame_reader.h"
-#include "offline/backup_files.h"
-#include "text/text.h"
+#include "base/text/text.h"
+#include "cli/offline/backup_files.h"
+#include "formats/backup/frame_reader.h"
 
 namespace cairn::cli {
 namespace {

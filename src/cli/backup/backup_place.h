@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "backup/format.h"
+#include "formats/backup/format.h"
 
 namespace cairn::cli {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string>
 
-#include "backup/contents.h"
 #include "cli/backup/piece_fetch.h"
+#include "formats/backup/contents.h"
 
 namespace cairn::cli {
 namespace {

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <functional>
 
-#include "backup/file_writer.h"
 #include "cli/backup/backup_nodes.h"
+#include "formats/backup/file_writer.h"
 
 namespace cairn::cli {
 

@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "backup/contents.h"
+#include "formats/backup/contents.h"
 
 namespace cairn::cli {
 

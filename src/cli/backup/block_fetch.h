@@ -6,8 +6,8 @@
 #include <optional>
 #include <vector>
 
-#include "backup/format.h"
 #include "cli/backup/piece_fetch.h"
+#include "formats/backup/format.h"
 
 namespace cairn::cli {
 

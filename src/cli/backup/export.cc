@@ -4,11 +4,11 @@
 #include <unordered_set>
 #include <utility>
 
+#include "api/ops/scan.h"
+#include "base/system/progress.h"
+#include "base/text/plural.h"
+#include "base/text/text.h"
 #include "cli/backup/shared_output.h"
-#include "ops/scan.h"
-#include "system/progress.h"
-#include "text/plural.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

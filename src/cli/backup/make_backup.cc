@@ -7,20 +7,20 @@
 #include <memory>
 #include <utility>
 
-#include "backup/contents.h"
-#include "backup/file_writer.h"
-#include "backup/frame_reader.h"
+#include "base/system/clock.h"
+#include "base/system/progress.h"
+#include "base/text/text.h"
 #include "cli/backup/backup_nodes.h"
 #include "cli/backup/backup_place.h"
 #include "cli/backup/base_fetch.h"
 #include "cli/backup/block_fetch.h"
 #include "cli/backup/shared_output.h"
+#include "cli/offline/backup_files.h"
 #include "client/proof_client.h"
-#include "offline/backup_files.h"
+#include "formats/backup/contents.h"
+#include "formats/backup/file_writer.h"
+#include "formats/backup/frame_reader.h"
 #include "storage/files/draft_file.h"
-#include "system/clock.h"
-#include "system/progress.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

@@ -1,11 +1,11 @@
 #pragma once
 // `cairn backup FILE`: gets a signed head, and writes the base and the blocks up to it as a backup file
-// (backup/format.h). Each block is verified before it is written, and the last one must be the head's.
+// (formats/backup/format.h). Each block is verified before it is written, and the last one must be the head's.
 
 #include <string>
 
-#include "chain/proof_check.h"
 #include "cli/invocation.h"
+#include "core/chain/proof_check.h"
 
 namespace cairn::cli {
 

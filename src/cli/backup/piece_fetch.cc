@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/coding.h"
-#include "common/limits.h"
-#include "text/text.h"
+#include "base/common/coding.h"
+#include "base/common/limits.h"
+#include "base/text/text.h"
 
 namespace cairn::cli {
 namespace {

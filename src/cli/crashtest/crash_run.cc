@@ -9,6 +9,7 @@
 #include <fstream>
 #include <utility>
 
+#include "base/system/clock.h"
 #include "cli/admin/wait_conditions.h"
 #include "cli/dev/background.h"
 #include "cli/dev/dev_file.h"
@@ -18,7 +19,6 @@
 #include "client/admin.h"
 #include "client/link/acquaintance.h"
 #include "node/faults/write_countdown.h"
-#include "system/clock.h"
 
 namespace cairn::cli {
 namespace {

@@ -12,16 +12,16 @@
 #include <ostream>
 #include <utility>
 
+#include "base/system/progress.h"
+#include "base/text/text.h"
 #include "cli/crashtest/crash_run.h"
 #include "cli/locks/end_signal.h"
 #include "cli/locks/lease_verbs.h"
 #include "cli/locks/supervised_command.h"
+#include "cli/offline/new_cluster_words.h"
+#include "cli/terminal/command_line.h"
 #include "node/faults/write_countdown.h"
-#include "offline/new_cluster_words.h"
 #include "storage/files/files.h"
-#include "system/progress.h"
-#include "terminal/command_line.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

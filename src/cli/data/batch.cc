@@ -7,20 +7,20 @@
 #include <variant>
 #include <vector>
 
+#include "api/json/transaction_json.h"
 #include "api/transaction_format.h"
+#include "base/system/clock.h"
+#include "base/text/json_input.h"
+#include "base/text/lines.h"
+#include "base/text/mistake.h"
+#include "base/text/packed.h"
+#include "base/text/plural.h"
+#include "base/text/text.h"
 #include "cli/data/export_reader.h"
 #include "cli/data/transaction_input.h"
-#include "json/transaction_json.h"
-#include "offline/import_lines.h"
-#include "render/entry_text.h"
-#include "render/transaction_text.h"
-#include "system/clock.h"
-#include "text/json_input.h"
-#include "text/lines.h"
-#include "text/mistake.h"
-#include "text/packed.h"
-#include "text/plural.h"
-#include "text/text.h"
+#include "cli/offline/import_lines.h"
+#include "cli/render/entry_text.h"
+#include "cli/render/transaction_text.h"
 
 namespace cairn::cli {
 namespace {

@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
-#include "text/text.h"
+#include "base/text/text.h"
 
 namespace cairn::cli {
 namespace {

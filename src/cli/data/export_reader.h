@@ -6,8 +6,8 @@
 #include <set>
 #include <string>
 
-#include "common/status.h"
-#include "text/json.h"
+#include "base/common/status.h"
+#include "base/text/json.h"
 
 namespace cairn::cli {
 

@@ -6,11 +6,11 @@
 #include <iostream>
 #include <utility>
 
+#include "api/json/lease_id.h"
+#include "base/text/text.h"
 #include "cli/data/batch.h"
 #include "cli/data/key_verbs.h"
 #include "cli/proofs/proof_commands.h"
-#include "json/lease_id.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

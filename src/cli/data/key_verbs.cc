@@ -6,11 +6,11 @@
 
 #include "api/answer.h"
 #include "api/compaction.h"
-#include "common/limits.h"
-#include "door/full_compaction.h"
-#include "json/entry_json.h"
-#include "render/entry_text.h"
-#include "text/text.h"
+#include "api/json/entry_json.h"
+#include "base/common/limits.h"
+#include "base/text/text.h"
+#include "cli/render/entry_text.h"
+#include "node/door/full_compaction.h"
 
 namespace cairn::cli {
 namespace {

@@ -7,15 +7,15 @@
 #include <utility>
 #include <vector>
 
+#include "api/json/lease_id.h"
+#include "api/json/transaction_json.h"
+#include "api/json/transaction_names.h"
 #include "api/operation.h"
 #include "api/range.h"
-#include "json/lease_id.h"
-#include "json/transaction_json.h"
-#include "json/transaction_names.h"
-#include "terminal/command_line.h"
-#include "text/json_input.h"
-#include "text/mistake.h"
-#include "text/text.h"
+#include "base/text/json_input.h"
+#include "base/text/mistake.h"
+#include "base/text/text.h"
+#include "cli/terminal/command_line.h"
 
 namespace cairn::cli {
 namespace {

@@ -9,13 +9,13 @@
 //   get a
 //
 // Lines may be indented, and those that begin with # count as not written. Mistakes are Usage, in
-// the form of text/mistake.h.
+// the form of base/text/mistake.h.
 
 #include <string_view>
 
 #include "api/transaction.h"
-#include "common/status.h"
-#include "text/lines.h"
+#include "base/common/status.h"
+#include "base/text/lines.h"
 
 namespace cairn::cli {
 

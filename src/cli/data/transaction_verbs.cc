@@ -7,16 +7,16 @@
 #include <string_view>
 #include <utility>
 
+#include "api/json/entry_json.h"
+#include "api/json/transaction_json.h"
+#include "api/ops/delete_range.h"
 #include "api/transaction_format.h"
+#include "base/common/limits.h"
+#include "base/text/mistake.h"
+#include "base/text/text.h"
 #include "cli/data/transaction_input.h"
-#include "common/limits.h"
-#include "json/entry_json.h"
-#include "json/transaction_json.h"
-#include "ops/delete_range.h"
-#include "render/entry_text.h"
-#include "render/transaction_text.h"
-#include "text/mistake.h"
-#include "text/text.h"
+#include "cli/render/entry_text.h"
+#include "cli/render/transaction_text.h"
 
 namespace cairn::cli {
 namespace {

@@ -10,8 +10,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/system/file.h"
 #include "storage/files/files.h"
-#include "system/file.h"
 
 namespace cairn::cli {
 namespace {

@@ -4,7 +4,7 @@
 #include <functional>
 #include <string>
 
-#include "common/status.h"
+#include "base/common/status.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {

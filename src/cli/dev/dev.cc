@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/text.h"
 #include "cli/admin/wait_conditions.h"
 #include "cli/dev/background.h"
 #include "cli/dev/dev_file.h"
@@ -23,13 +24,12 @@
 #include "cli/dev/dev_orders.h"
 #include "cli/dev/dev_page.h"
 #include "cli/dev/dev_site.h"
+#include "cli/render/colours.h"
+#include "cli/server/emphasis.h"
 #include "cli/shell/shell.h"
+#include "cli/terminal/command_line.h"
+#include "cli/terminal/line_editor.h"
 #include "cli/verb.h"
-#include "render/colours.h"
-#include "server/emphasis.h"
-#include "terminal/command_line.h"
-#include "terminal/line_editor.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

@@ -13,10 +13,10 @@
 
 #include "cli/dev/dev.h"
 #include "cli/dev/dev_orders.h"
+#include "cli/render/render.h"
 #include "cli/verb.h"
 #include "config/find_cluster_file.h"
 #include "config/running_dev.h"
-#include "render/render.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {

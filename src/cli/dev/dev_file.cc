@@ -7,10 +7,10 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/text/text.h"
 #include "config/file_edit.h"
 #include "config/find_cluster_file.h"
 #include "config/members_file.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

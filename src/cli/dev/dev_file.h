@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "base/common/status.h"
 #include "cli/dev/held_ports.h"
-#include "common/status.h"
 #include "config/cluster.h"
 #include "config/running_dev.h"
 

@@ -6,13 +6,13 @@
 #include <optional>
 #include <utility>
 
+#include "base/keys/key_file.h"
+#include "base/system/clock.h"
 #include "cli/dev/dev_file.h"
+#include "cli/render/members_text.h"
 #include "cli/verb.h"
 #include "client/admin.h"
 #include "config/members_file.h"
-#include "keys/key_file.h"
-#include "render/members_text.h"
-#include "system/clock.h"
 
 namespace cairn::cli {
 namespace {

@@ -6,10 +6,10 @@
 #include <mutex>
 #include <string>
 
+#include "base/common/status.h"
 #include "cli/dev/dev_nodes.h"
 #include "cli/dev/held_ports.h"
 #include "client/member_change.h"
-#include "common/status.h"
 
 namespace cairn::cli {
 

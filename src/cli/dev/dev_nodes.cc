@@ -18,8 +18,8 @@
 #include <thread>
 #include <utility>
 
-#include "server/server.h"
-#include "system/signal_name.h"
+#include "base/system/signal_name.h"
+#include "cli/server/server.h"
 
 namespace cairn::cli {
 namespace {

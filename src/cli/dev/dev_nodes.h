@@ -10,7 +10,7 @@
 #include <mutex>
 #include <string>
 
-#include "common/status.h"
+#include "base/common/status.h"
 #include "config/cluster.h"
 
 namespace cairn::cli {

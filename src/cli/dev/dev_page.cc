@@ -13,12 +13,12 @@
 #include <thread>
 #include <utility>
 
-#include "chain/sha256.h"
+#include "base/system/file.h"
 #include "cli/dev/dev_file.h"
-#include "door/http/page.h"
-#include "door/http/parameters.h"
+#include "core/chain/sha256.h"
+#include "node/door/http/page.h"
+#include "node/door/http/parameters.h"
 #include "node/http.h"
-#include "system/file.h"
 
 namespace cairn::cli {
 namespace {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "cli/dev/dev_site.h"
-#include "door/http/guard.h"
 #include "net/http/server.h"
+#include "node/door/http/guard.h"
 
 namespace cairn::cli {
 

@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "cli/dev/dev_file.h"
+#include "cli/offline/new_cluster_words.h"
 #include "client/link/acquaintance.h"
 #include "config/find_cluster_file.h"
 #include "config/host.h"
-#include "offline/new_cluster_words.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {

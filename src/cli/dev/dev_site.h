@@ -7,11 +7,11 @@
 #include <optional>
 #include <string>
 
+#include "base/common/types.h"
+#include "base/text/json.h"
 #include "cli/dev/held_ports.h"
-#include "common/types.h"
 #include "config/cluster.h"
 #include "config/running_dev.h"
-#include "text/json.h"
 
 namespace cairn::cli {
 

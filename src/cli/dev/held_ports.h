@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "common/status.h"
+#include "base/common/status.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {

@@ -4,10 +4,10 @@
 
 #include <ostream>
 
+#include "base/text/json.h"
+#include "base/text/text.h"
 #include "cli/locks/end_signal.h"
 #include "client/recipes/place.h"
-#include "text/json.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

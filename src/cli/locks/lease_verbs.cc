@@ -3,10 +3,10 @@
 #include <ostream>
 #include <utility>
 
+#include "api/json/lease_id.h"
+#include "base/text/text.h"
 #include "cli/locks/elect.h"
 #include "cli/locks/lock.h"
-#include "json/lease_id.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

@@ -6,10 +6,10 @@
 #include <cstdlib>
 #include <ostream>
 
+#include "base/system/clock.h"
 #include "cli/locks/end_signal.h"
 #include "cli/locks/supervised_command.h"
 #include "client/recipes/place.h"
-#include "system/clock.h"
 
 namespace cairn::cli {
 namespace {

@@ -17,8 +17,8 @@
 #include <map>
 #include <sstream>
 
+#include "base/system/clock.h"
 #include "cli/locks/end_signal.h"
-#include "system/clock.h"
 
 namespace cairn::cli {
 namespace {

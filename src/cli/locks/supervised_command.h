@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
 
 namespace cairn::cli {
 
@@ -20,7 +20,7 @@ class SupervisedCommand {
   /// The exit code of a command that can't be run, as shells have it.
   static constexpr int kCantRun = 127;
 
-  /// At `deadline` (system/clock.h), or when this process dies, the command and its descendants get
+  /// At `deadline` (base/system/clock.h), or when this process dies, the command and its descendants get
   /// SIGTERM, and `grace` later SIGKILL. Other if no process can be started, or /proc is missing.
   /// With an `output` descriptor the command runs unattended: it writes there, reads /dev/null, has a process
   /// group of its own, and leaves no daemon behind.

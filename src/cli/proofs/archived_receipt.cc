@@ -6,12 +6,12 @@
 
 #include "api/operation.h"
 #include "api/transaction_format.h"
-#include "backup/contents.h"
-#include "backup/frame_reader.h"
-#include "chain/proof_maker.h"
-#include "offline/backup_files.h"
-#include "system/progress.h"
-#include "text/text.h"
+#include "base/system/progress.h"
+#include "base/text/text.h"
+#include "cli/offline/backup_files.h"
+#include "core/chain/proof_maker.h"
+#include "formats/backup/contents.h"
+#include "formats/backup/frame_reader.h"
 
 namespace cairn::cli {
 namespace {

@@ -8,17 +8,17 @@
 #include <utility>
 #include <vector>
 
-#include "chain/demands.h"
-#include "chain/fork.h"
-#include "chain/known_head.h"
-#include "chain/note.h"
+#include "base/common/coding.h"
+#include "base/text/json.h"
+#include "base/text/mistake.h"
+#include "base/text/text.h"
 #include "cli/proofs/proof_file.h"
-#include "common/coding.h"
 #include "config/file_edit.h"
+#include "core/chain/demands.h"
+#include "core/chain/fork.h"
+#include "core/chain/known_head.h"
+#include "core/chain/note.h"
 #include "storage/files/files.h"
-#include "text/json.h"
-#include "text/mistake.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

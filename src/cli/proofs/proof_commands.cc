@@ -12,17 +12,17 @@
 #include <utility>
 
 #include "api/operation.h"
-#include "chain/head.h"
+#include "base/common/limits.h"
+#include "base/text/text.h"
 #include "cli/proofs/archived_receipt.h"
 #include "cli/proofs/kept_heads.h"
 #include "cli/proofs/proof_file.h"
+#include "cli/render/entry_text.h"
 #include "client/admin.h"
 #include "client/proof_client.h"
-#include "common/limits.h"
 #include "config/file_edit.h"
-#include "render/entry_text.h"
+#include "core/chain/head.h"
 #include "storage/files/files.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

@@ -3,11 +3,11 @@
 #include <filesystem>
 #include <utility>
 
-#include "chain/recovery.h"
+#include "base/text/lines.h"
+#include "base/text/text.h"
 #include "config/cluster.h"
+#include "core/chain/recovery.h"
 #include "storage/files/files.h"
-#include "text/lines.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

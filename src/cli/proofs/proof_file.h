@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "chain/proof.h"
-#include "chain/proof_check.h"
-#include "common/status.h"
+#include "base/common/status.h"
+#include "core/chain/proof.h"
+#include "core/chain/proof_check.h"
 
 namespace cairn::cli {
 

@@ -10,26 +10,26 @@
 #include <utility>
 #include <vector>
 
+#include "api/json/block_json.h"
 #include "api/operation.h"
 #include "api/range.h"
-#include "chain/demands.h"
-#include "chain/head.h"
-#include "chain/known_head.h"
-#include "chain/sha256.h"
+#include "base/common/limits.h"
+#include "base/system/clock.h"
+#include "base/text/mistake.h"
+#include "base/text/text.h"
 #include "cli/proofs/proof_file.h"
 #include "cli/proofs/statement_text.h"
+#include "cli/render/render.h"
 #include "cli/verb.h"
 #include "client/head_memory.h"
 #include "client/link/acquaintance.h"
-#include "common/limits.h"
 #include "config/clients.h"
 #include "config/cluster.h"
-#include "json/block_json.h"
-#include "render/render.h"
+#include "core/chain/demands.h"
+#include "core/chain/head.h"
+#include "core/chain/known_head.h"
+#include "core/chain/sha256.h"
 #include "storage/files/files.h"
-#include "system/clock.h"
-#include "text/mistake.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

@@ -1,5 +1,5 @@
 #pragma once
-// `cairn prove`: checks and shows proof files (chain/proof.h) without a cluster.
+// `cairn prove`: checks and shows proof files (core/chain/proof.h) without a cluster.
 
 #include <CLI/CLI.hpp>
 #include <string>

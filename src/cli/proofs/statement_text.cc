@@ -1,8 +1,8 @@
 #include "cli/proofs/statement_text.h"
 
 #include "api/range.h"
+#include "base/text/text.h"
 #include "config/cluster.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

@@ -1,10 +1,10 @@
 #pragma once
-// Statements (chain/statement.h) as `cairn prove` prints them.
+// Statements (core/chain/statement.h) as `cairn prove` prints them.
 
 #include <string>
 
+#include "base/text/json.h"
 #include "cli/proofs/proof_file.h"
-#include "text/json.h"
 
 namespace cairn::cli {
 

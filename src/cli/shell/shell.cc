@@ -6,17 +6,17 @@
 #include <string>
 #include <utility>
 
+#include "api/json/entry_json.h"
 #include "api/transaction_format.h"
+#include "base/text/mistake.h"
+#include "base/text/nearest.h"
+#include "base/text/text.h"
 #include "cli/admin/member_orders.h"
 #include "cli/admin/retention_orders.h"
+#include "cli/render/entry_text.h"
+#include "cli/render/transaction_text.h"
 #include "client/admin.h"
 #include "client/cluster_faults.h"
-#include "json/entry_json.h"
-#include "render/entry_text.h"
-#include "render/transaction_text.h"
-#include "text/mistake.h"
-#include "text/nearest.h"
-#include "text/text.h"
 
 namespace cairn::cli {
 namespace {

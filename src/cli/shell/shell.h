@@ -11,13 +11,13 @@
 #include <string>
 #include <vector>
 
+#include "base/text/json.h"
+#include "base/text/lines.h"
+#include "cli/render/render.h"
+#include "cli/render/stop_words.h"
+#include "cli/terminal/command_line.h"
+#include "cli/terminal/line_editor.h"
 #include "client/client.h"
-#include "render/render.h"
-#include "render/stop_words.h"
-#include "terminal/command_line.h"
-#include "terminal/line_editor.h"
-#include "text/json.h"
-#include "text/lines.h"
 
 namespace cairn::cli {
 

@@ -5,8 +5,11 @@
 #include <utility>
 
 #include "api/operation.h"
+#include "api/ops/delete_range.h"
 #include "api/range.h"
 #include "api/transaction_format.h"
+#include "base/common/limits.h"
+#include "base/keys/key.h"
 #include "client/admin.h"
 #include "client/library/proofs.h"
 #include "client/library/types.h"
@@ -14,11 +17,8 @@
 #include "client/member_change.h"
 #include "client/proof_client.h"
 #include "client/retention.h"
-#include "common/limits.h"
 #include "config/find_cluster_file.h"
 #include "config/own_key.h"
-#include "keys/key.h"
-#include "ops/delete_range.h"
 
 namespace cairn {
 namespace {

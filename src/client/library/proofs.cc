@@ -5,16 +5,16 @@
 #include <string>
 #include <vector>
 
-#include "chain/demands.h"
-#include "chain/head.h"
-#include "chain/known_head.h"
-#include "chain/proof_check.h"
-#include "chain/recovery.h"
+#include "base/keys/key.h"
+#include "base/text/lines.h"
+#include "base/text/text.h"
 #include "client/library/types.h"
 #include "client/proof_client.h"
-#include "keys/key.h"
-#include "text/lines.h"
-#include "text/text.h"
+#include "core/chain/demands.h"
+#include "core/chain/head.h"
+#include "core/chain/known_head.h"
+#include "core/chain/proof_check.h"
+#include "core/chain/recovery.h"
 
 namespace cairn {
 namespace {

@@ -3,8 +3,8 @@
 #include <future>
 #include <utility>
 
+#include "base/common/limits.h"
 #include "client/library/types.h"
-#include "common/limits.h"
 
 namespace cairn::client {
 namespace {

@@ -6,9 +6,9 @@
 #include <filesystem>
 #include <system_error>
 
-#include "chain/block_format.h"
-#include "chain/sha256.h"
-#include "system/file.h"
+#include "base/system/file.h"
+#include "core/chain/block_format.h"
+#include "core/chain/sha256.h"
 
 namespace cairn::client {
 namespace {

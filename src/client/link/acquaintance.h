@@ -15,10 +15,10 @@
 #include <optional>
 #include <string>
 
+#include "base/common/types.h"
+#include "base/system/home.h"
 #include "client/link/transport.h"
-#include "common/types.h"
 #include "config/cluster.h"
-#include "system/home.h"
 
 namespace cairn::client {
 

@@ -13,7 +13,7 @@
 #include <thread>
 #include <utility>
 
-#include "codec/client_codec.h"
+#include "net/codec/client_codec.h"
 #include "net/wire/endpoint.h"
 #include "net/wire/host_lookup.h"
 #include "net/wire/socket_readiness.h"

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "api/call.h"
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
 #include "net/wire/zmq_io.h"
 
 namespace cairn::client {

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "api/transaction_format.h"
+#include "base/common/check.h"
+#include "base/text/text.h"
 #include "client/link/wait_times.h"
-#include "common/check.h"
-#include "text/text.h"
 
 namespace cairn::client {
 namespace {

@@ -20,11 +20,11 @@
 #include <utility>
 #include <vector>
 
+#include "api/ops/write.h"
 #include "client/link/outcome_tracker.h"
 #include "client/link/route.h"
 #include "client/operation.h"
 #include "client/options.h"
-#include "ops/write.h"
 
 namespace cairn::client {
 
@@ -41,7 +41,7 @@ class Exchange {
 
   /// Returns the results in the order of the operations, which may be applied in any order. The
   /// timeout restarts whenever an operation is settled. The session bounds the open writes
-  /// (ops/session.h). The number and the bytes of operations in flight are bounded too, so that a
+  /// (api/ops/session.h). The number and the bytes of operations in flight are bounded too, so that a
   /// node's queue has capacity for other clients.
   std::vector<OperationResult> RunBatch(const std::vector<Operation>& operations,
                                         ops::Session* session);

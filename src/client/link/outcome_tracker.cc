@@ -1,6 +1,6 @@
 #include "client/link/outcome_tracker.h"
 
-#include "text/text.h"
+#include "base/text/text.h"
 
 namespace cairn::client {
 

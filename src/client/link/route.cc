@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/text.h"
 #include "client/link/outcome_tracker.h"
 #include "config/host.h"
 #include "config/members_file.h"
-#include "text/text.h"
 
 namespace cairn::client {
 namespace {

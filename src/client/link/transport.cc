@@ -5,9 +5,9 @@
 #include <thread>
 #include <utility>
 
-#include "chain/block_format.h"
+#include "base/system/clock.h"
 #include "client/link/client_link.h"
-#include "system/clock.h"
+#include "core/chain/block_format.h"
 
 namespace cairn::client {
 namespace {

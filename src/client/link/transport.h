@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "api/call.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
 #include "client/link/cluster_view.h"
-#include "common/status.h"
-#include "common/types.h"
 #include "config/cluster.h"
 
 namespace cairn::client {

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
+#include "base/common/types.h"
 #include "client/options.h"
-#include "common/types.h"
 
 namespace cairn::client {
 

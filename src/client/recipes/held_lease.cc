@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "base/system/clock.h"
 #include "client/recipes/place.h"
-#include "system/clock.h"
 
 namespace cairn::client {
 

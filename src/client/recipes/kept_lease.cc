@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "system/clock.h"
+#include "base/system/clock.h"
 
 namespace cairn::client {
 

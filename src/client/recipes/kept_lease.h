@@ -32,7 +32,7 @@ class KeptLease {
   bool Renew();
   /// Whether there is time for an attempt to renew it before it counts as lost.
   [[nodiscard]] bool IsFresh() const;
-  /// The time (system/clock.h) from which on it counts as lost.
+  /// The time (base/system/clock.h) from which on it counts as lost.
   [[nodiscard]] Micros LostAt() const { return renewed_ + life_ * 2 / 3; }
   /// Time between the loss and the moment at which what it protected must have ended.
   [[nodiscard]] Micros Grace() const { return life_ / 6; }

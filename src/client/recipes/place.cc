@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "api/transaction_format.h"
-#include "text/text.h"
+#include "base/text/text.h"
 
 namespace cairn::client {
 namespace {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "common/check.h"
+#include "base/common/check.h"
 
 namespace cairn::net::grpc {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/types.h"
+#include "base/common/types.h"
 #include "net/grpc/framing.h"
 #include "net/http/exchange.h"
 #include "net/http/loop.h"

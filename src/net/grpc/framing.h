@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/types.h"
+#include "base/common/types.h"
 
 namespace cairn::net::grpc {
 

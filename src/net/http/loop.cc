@@ -17,7 +17,7 @@
 #include <thread>
 #include <vector>
 
-#include "system/clock.h"
+#include "base/system/clock.h"
 
 namespace cairn::net::http {
 namespace {

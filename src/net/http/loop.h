@@ -6,7 +6,7 @@
 #include <memory>
 #include <utility>
 
-#include "common/types.h"
+#include "base/common/types.h"
 
 namespace cairn::net::http {
 

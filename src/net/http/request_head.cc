@@ -4,7 +4,7 @@
 #include <charconv>
 #include <utility>
 
-#include "text/text.h"
+#include "base/text/text.h"
 
 namespace cairn::net::http {
 namespace {

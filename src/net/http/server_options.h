@@ -6,8 +6,8 @@
 #include <functional>
 #include <string>
 
-#include "common/limits.h"
-#include "common/types.h"
+#include "base/common/limits.h"
+#include "base/common/types.h"
 #include "net/http/exchange.h"
 #include "net/http/tls.h"
 

@@ -13,12 +13,12 @@
 #include <utility>
 #include <vector>
 
-#include "common/check.h"
-#include "keys/authority.h"
-#include "keys/credential.h"
-#include "keys/pem.h"
+#include "base/common/check.h"
+#include "base/keys/authority.h"
+#include "base/keys/credential.h"
+#include "base/keys/pem.h"
+#include "base/text/text.h"
 #include "net/wire/tcp.h"
-#include "text/text.h"
 
 namespace cairn::net::http {
 

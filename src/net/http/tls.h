@@ -15,8 +15,8 @@
 #include <string>
 #include <string_view>
 
-#include "common/status.h"
-#include "keys/tls_files.h"
+#include "base/common/status.h"
+#include "base/keys/tls_files.h"
 #include "net/http/message.h"
 
 struct ssl_st;

@@ -9,7 +9,7 @@
 #include <deque>
 #include <optional>
 
-#include "common/types.h"
+#include "base/common/types.h"
 
 namespace cairn::net {
 

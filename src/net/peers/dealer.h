@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include "common/status.h"
+#include "base/common/status.h"
 #include "net/peers/credit.h"
 #include "net/peers/queued_bytes.h"
 #include "net/peers/socket_set.h"

@@ -1,7 +1,7 @@
 #pragma once
 // A node that the chain has removed, or whose address or key it has replaced.
 
-#include "common/types.h"
+#include "base/common/types.h"
 #include "net/wire/endpoint.h"
 
 namespace cairn::net {

@@ -12,7 +12,7 @@
 #include <optional>
 #include <vector>
 
-#include "common/types.h"
+#include "base/common/types.h"
 
 namespace cairn::net {
 

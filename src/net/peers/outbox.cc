@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 #include "net/peers/multipart.h"
 
 namespace cairn::net {

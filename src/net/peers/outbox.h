@@ -1,6 +1,6 @@
 #pragma once
 // Sends messages to peers, through two DEALER sockets for each peer, one for each lane
-// (replica/lane.h). Messages that are sent to a peer in one call share one frame per lane. No call
+// (core/replica/lane.h). Messages that are sent to a peer in one call share one frame per lane. No call
 // blocks; messages that could not be sent are counted.
 //
 // A peer may have several ways, each an address with a key (node/peer_plan.h).
@@ -18,8 +18,10 @@
 #include <string>
 #include <vector>
 
-#include "codec/sender.h"
-#include "common/types.h"
+#include "base/common/types.h"
+#include "core/replica/lane.h"
+#include "core/replica/peer_message.h"
+#include "net/codec/sender.h"
 #include "net/peers/dealer.h"
 #include "net/peers/links.h"
 #include "net/peers/peer_codec.h"
@@ -27,8 +29,6 @@
 #include "net/wire/host_lookup.h"
 #include "net/wire/port.h"
 #include "net/wire/warn_limiter.h"
-#include "replica/lane.h"
-#include "replica/peer_message.h"
 
 namespace cairn::net {
 

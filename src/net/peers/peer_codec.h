@@ -11,9 +11,9 @@
 #include <string_view>
 #include <variant>
 
-#include "codec/wire.h"
-#include "common/status.h"
-#include "replica/peer_message.h"
+#include "base/common/status.h"
+#include "core/replica/peer_message.h"
+#include "net/codec/wire.h"
 
 namespace cairn::net {
 

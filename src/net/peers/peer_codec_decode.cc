@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "codec/shared_codec.h"
-#include "common/check.h"
+#include "base/common/check.h"
+#include "net/codec/shared_codec.h"
 #include "net/peers/peer_codec.h"
 #include "proto/peer.pb.h"
 

@@ -7,7 +7,7 @@
 #include <unordered_map>
 #include <utility>
 
-#include "codec/sender.h"
+#include "net/codec/sender.h"
 #include "net/peers/farewells.h"
 #include "net/peers/links.h"
 #include "net/peers/outbox.h"

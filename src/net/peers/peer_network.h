@@ -32,12 +32,12 @@
 #include <string>
 #include <vector>
 
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
+#include "core/replica/peer_message.h"
 #include "net/peers/former_peer.h"
 #include "net/wire/endpoint.h"
 #include "net/wire/port.h"
-#include "replica/peer_message.h"
 
 namespace cairn::net {
 
@@ -118,7 +118,7 @@ class PeerNetwork final : public Port {
   /// Block 1 is decided and has this hash. From now on every frame names it, and a sender that
   /// names another one is refused.
   void SetFormed(const Hash& block_1);
-  /// From now on every frame names this era (replica/fencing/era.h).
+  /// From now on every frame names this era (core/replica/fencing/era.h).
   void SetEra(const Hash& era);
 
   /// Cuts (or mends) the link to `peer`, here and, by a message, at the other end.

@@ -8,7 +8,7 @@
 #include <memory>
 #include <zmq.hpp>
 
-#include "codec/wire.h"
+#include "net/codec/wire.h"
 
 namespace cairn::net {
 

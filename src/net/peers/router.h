@@ -14,7 +14,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/status.h"
+#include "base/common/status.h"
 #include "net/peers/socket_set.h"
 #include "net/peers/visitors.h"
 #include "net/peers/zap_handler.h"

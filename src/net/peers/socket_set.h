@@ -8,7 +8,7 @@
 #include <optional>
 #include <zmq.hpp>
 
-#include "common/status.h"
+#include "base/common/status.h"
 #include "net/wire/zmq_io.h"
 
 namespace cairn::net {

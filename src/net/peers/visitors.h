@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "codec/wire.h"
+#include "net/codec/wire.h"
 #include "net/wire/strangers.h"
 
 namespace cairn::net {

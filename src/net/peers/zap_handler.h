@@ -12,8 +12,8 @@
 #include <string>
 #include <string_view>
 
-#include "common/types.h"
-#include "keys/key.h"
+#include "base/common/types.h"
+#include "base/keys/key.h"
 #include "net/peers/socket_set.h"
 
 namespace cairn::net {

@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "keys/key.h"
+#include "base/keys/key.h"
 
 namespace cairn::net {
 

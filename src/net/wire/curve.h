@@ -15,7 +15,7 @@
 #include <string>
 #include <string_view>
 
-#include "keys/key.h"
+#include "base/keys/key.h"
 
 namespace cairn::net {
 

@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 
-#include "common/status.h"
-#include "common/types.h"
-#include "keys/key.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
+#include "base/keys/key.h"
 
 namespace cairn::net {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "common/check.h"
+#include "base/common/check.h"
 
 namespace cairn::net {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/check.h"
+#include "base/common/check.h"
 
 namespace cairn::net {
 

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-#include "common/status.h"
+#include "base/common/status.h"
 
 namespace cairn::net {
 

@@ -9,10 +9,10 @@
 #include <cstring>
 #include <utility>
 
-#include "common/check.h"
+#include "base/common/check.h"
+#include "base/system/clock.h"
+#include "base/system/file.h"
 #include "net/wire/endpoint.h"
-#include "system/clock.h"
-#include "system/file.h"
 
 namespace cairn::net {
 namespace {

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <zmq.hpp>
 
-#include "codec/wire.h"
-#include "common/status.h"
+#include "base/common/status.h"
+#include "net/codec/wire.h"
 #include "net/wire/endpoint.h"
 #include "net/wire/tcp.h"
 

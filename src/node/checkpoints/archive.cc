@@ -9,13 +9,13 @@
 #include <system_error>
 #include <utility>
 
-#include "backup/file_writer.h"
-#include "backup/frame_reader.h"
-#include "chain/block_format.h"
-#include "common/limits.h"
+#include "base/common/limits.h"
+#include "base/system/clock.h"
+#include "core/chain/block_format.h"
+#include "formats/backup/file_writer.h"
+#include "formats/backup/frame_reader.h"
 #include "storage/files/draft_file.h"
 #include "storage/files/files.h"
-#include "system/clock.h"
 
 namespace cairn::node {
 namespace {

@@ -1,13 +1,13 @@
 #pragma once
 // `cairn server --archive DIR`: before the base moves, the blocks that it prunes are written to DIR as an
-// archive file (backup/format.h), `<first>-<last>.cairn`. Several nodes may share one DIR.
+// archive file (formats/backup/format.h), `<first>-<last>.cairn`. Several nodes may share one DIR.
 
 #include <cstddef>
 #include <functional>
 #include <string>
 
-#include "common/status.h"
-#include "common/types.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
 #include "storage/ledger/ledger.h"
 
 namespace cairn::node {

@@ -6,10 +6,10 @@
 #include <optional>
 #include <utility>
 
+#include "base/text/text.h"
 #include "node/checkpoints/archive.h"
 #include "storage/directory/base.h"
 #include "storage/files/files.h"
-#include "text/text.h"
 
 namespace cairn::node {
 namespace {

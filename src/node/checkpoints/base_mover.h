@@ -3,14 +3,14 @@
 //
 //   1 on a thread: verify the file unless it was just written, and write the archive
 //   2 wait until the state is durable beyond the file's slot, so that a start need not load the file
-//     and for an index of versions that clients need (engine/index_keeper.h)
+//     and for an index of versions that clients need (core/engine/index_keeper.h)
 //   3 move the base: first for the readers, then by one commit of the ledger
 //   4 delete the older files; the ledger gives back the space of its blocks by itself
 //   5 erase the effects of those blocks, some rows in each turn, and wait for the ledger's space
 //   6 shrink the state's files (storage/state/state_eraser.h), or rewrite them after `cairn prune` (erasure.h)
 //
 // A crash before the commit changes nothing. After it, the next start repeats steps 4 to 6.
-// The index of versions frees its own space (engine/index_keeper.h).
+// The index of versions frees its own space (core/engine/index_keeper.h).
 
 #include <atomic>
 #include <cstdint>
@@ -19,12 +19,12 @@
 #include <string>
 
 #include "api/status_report.h"
-#include "kv/effects_sweep.h"
+#include "base/system/worker.h"
+#include "core/kv/effects_sweep.h"
+#include "core/replica/transfer/state_transfer.h"
 #include "node/checkpoints/erasure.h"
 #include "node/durable_state.h"
-#include "replica/transfer/state_transfer.h"
 #include "storage/state/state_eraser.h"
-#include "system/worker.h"
 
 namespace cairn::node {
 

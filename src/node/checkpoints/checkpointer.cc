@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/limits.h"
-#include "replica/transfer/file_fetch.h"
-#include "system/clock.h"
-#include "text/text.h"
+#include "base/common/limits.h"
+#include "base/system/clock.h"
+#include "base/text/text.h"
+#include "core/replica/transfer/file_fetch.h"
 
 namespace cairn::node {
 namespace {

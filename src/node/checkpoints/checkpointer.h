@@ -1,5 +1,5 @@
 #pragma once
-// Does a running node's work on checkpoints, as the replica decides (replica/transfer/pruning.h, install.h).
+// Does a running node's work on checkpoints, as the replica decides (core/replica/transfer/pruning.h, install.h).
 // It takes checkpoints (P1), serves their parts to peers, passes fetched parts to the store, has damaged
 // parts of the base fetched again, and reports on all that. BaseMover moves the base and frees the space.
 

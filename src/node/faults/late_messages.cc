@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "replica/lane.h"
+#include "core/replica/lane.h"
 
 namespace cairn::node {
 

@@ -19,7 +19,7 @@
 #include <set>
 #include <vector>
 
-#include "replica/peer_message.h"
+#include "core/replica/peer_message.h"
 
 namespace cairn::node {
 

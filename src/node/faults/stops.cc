@@ -10,8 +10,8 @@
 #include <thread>
 #include <utility>
 
-#include "system/clock.h"
-#include "text/text.h"
+#include "base/system/clock.h"
+#include "base/text/text.h"
 
 namespace cairn::node {
 namespace {

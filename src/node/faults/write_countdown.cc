@@ -7,7 +7,7 @@
 
 #include "api/operation.h"
 #include "api/transaction_format.h"
-#include "text/text.h"
+#include "base/text/text.h"
 
 namespace cairn::node {
 namespace {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "common/block.h"
+#include "base/common/block.h"
 
 namespace cairn::node {
 

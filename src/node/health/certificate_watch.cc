@@ -9,7 +9,7 @@
 #include <system_error>
 #include <utility>
 
-#include "system/clock.h"
+#include "base/system/clock.h"
 
 namespace cairn::node {
 namespace {

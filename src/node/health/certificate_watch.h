@@ -10,12 +10,12 @@
 #include <string>
 #include <vector>
 
-#include "common/status.h"
+#include "base/common/status.h"
+#include "base/keys/tls_files.h"
+#include "base/system/worker.h"
 #include "config/cluster.h"
-#include "keys/tls_files.h"
 #include "net/http/tls.h"
 #include "node/observe/metrics.h"
-#include "system/worker.h"
 
 namespace cairn::node {
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <utility>
 
+#include "base/system/clock.h"
 #include "storage/directory/damage.h"
 #include "storage/files/files.h"
-#include "system/clock.h"
 
 namespace cairn::node {
 namespace {

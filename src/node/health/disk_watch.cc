@@ -9,7 +9,7 @@
 #include <filesystem>
 #include <utility>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 
 namespace cairn::node {
 namespace {

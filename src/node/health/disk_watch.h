@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "common/types.h"
-#include "replica/room.h"
+#include "base/common/types.h"
+#include "core/replica/room.h"
 
 namespace cairn::node {
 
@@ -22,7 +22,7 @@ class DiskWatch {
   /// at most once a minute.
   std::optional<std::string> Complaint(Micros now);
 
-  /// Applies the limits in common/limits.h, with hysteresis. Asks the system at most once a second.
+  /// Applies the limits in base/common/limits.h, with hysteresis. Asks the system at most once a second.
   /// If the system gives no answer, the last result stands: the writes themselves will report the
   /// problem. `kept`: bytes by which the reserve is larger.
   replica::Room LookForRoom(Micros now, std::uint64_t kept = 0);

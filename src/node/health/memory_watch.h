@@ -4,10 +4,10 @@
 #include <optional>
 #include <string>
 
+#include "core/replica/replica.h"
 #include "node/durable_state.h"
 #include "node/health/disk_watch.h"
 #include "node/health/scrub.h"
-#include "replica/replica.h"
 #include "storage/directory/damage.h"
 
 namespace cairn::node {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "common/types.h"
+#include "base/common/types.h"
 
 namespace cairn::node {
 

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "common/types.h"
+#include "base/common/types.h"
 
 namespace cairn::node {
 

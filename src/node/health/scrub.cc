@@ -7,8 +7,8 @@
 #include <memory>
 #include <utility>
 
-#include "common/limits.h"
-#include "system/clock.h"
+#include "base/common/limits.h"
+#include "base/system/clock.h"
 
 namespace cairn::node {
 namespace {

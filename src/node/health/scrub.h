@@ -13,9 +13,9 @@
 #include <optional>
 #include <thread>
 
-#include "common/limits.h"
-#include "common/status.h"
-#include "paxos/log.h"
+#include "base/common/limits.h"
+#include "base/common/status.h"
+#include "core/paxos/log.h"
 #include "storage/checkpoints/base_file.h"
 #include "storage/ledger/ledger.h"
 #include "storage/state/state.h"

@@ -12,9 +12,9 @@
 #include <sstream>
 #include <system_error>
 
-#include "common/limits.h"
-#include "kv/range.h"
-#include "system/clock.h"
+#include "base/common/limits.h"
+#include "base/system/clock.h"
+#include "core/kv/range.h"
 
 namespace cairn::node {
 namespace {

@@ -1,6 +1,6 @@
 #pragma once
 // The series of a node that etcd's dashboard and alert rules read, but for those of calls
-// (door/etcd/call_counts.h). Many are figures of metrics.h under another name; this class keeps the others.
+// (node/door/etcd/call_counts.h). Many are figures of metrics.h under another name; this class keeps the others.
 // As there, the loop writes and any thread may read.
 
 #include <array>
@@ -12,11 +12,11 @@
 #include <utility>
 
 #include "api/status_report.h"
-#include "kv/state_machine.h"
+#include "base/text/exposition.h"
+#include "core/kv/state_machine.h"
+#include "core/paxos/message.h"
 #include "net/peers/peer_network.h"
 #include "node/observe/metrics.h"
-#include "paxos/message.h"
-#include "text/exposition.h"
 
 namespace cairn::node {
 
@@ -31,7 +31,7 @@ class EtcdMetrics {
     Revision compacted = 0;
     Revision pruned = 0;  ///< Of the store at the newest agreed checkpoint.
   };
-  /// The number by which clients of etcd know a member (door/etcd/port.h).
+  /// The number by which clients of etcd know a member (node/door/etcd/port.h).
   using MemberId = std::function<std::uint64_t(NodeId node, Slot admitted)>;
 
   EtcdMetrics(std::shared_ptr<const Metrics> own, MemberId member_id)

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/members.h"
+#include "base/common/members.h"
 #include "net/wire/warn_limiter.h"
 
 namespace cairn::node {

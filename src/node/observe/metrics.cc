@@ -11,10 +11,10 @@
 #include <utility>
 
 #include "api/readiness.h"
-#include "chain/block_format.h"
-#include "codec/wire.h"
+#include "base/system/clock.h"
+#include "core/chain/block_format.h"
+#include "net/codec/wire.h"
 #include "storage/files/background_work.h"
-#include "system/clock.h"
 
 namespace cairn::node {
 namespace {

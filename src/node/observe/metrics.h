@@ -9,10 +9,10 @@
 #include <string>
 
 #include "api/status_report.h"
-#include "common/status.h"
-#include "common/types.h"
-#include "engine/request_kind.h"
-#include "text/exposition.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
+#include "base/text/exposition.h"
+#include "core/engine/request_kind.h"
 
 namespace cairn::node {
 

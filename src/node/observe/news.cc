@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "common/limits.h"
-#include "text/plural.h"
-#include "text/text.h"
+#include "base/common/limits.h"
+#include "base/text/plural.h"
+#include "base/text/text.h"
 
 namespace cairn::node {
 namespace {

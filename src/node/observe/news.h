@@ -12,9 +12,9 @@
 #include <string>
 
 #include "api/status_report.h"
-#include "common/roster.h"
+#include "base/common/roster.h"
+#include "core/replica/leadership.h"
 #include "net/wire/warn_limiter.h"
-#include "replica/leadership.h"
 
 namespace cairn::node {
 

@@ -7,7 +7,7 @@
 #include <set>
 #include <span>
 
-#include "text/text.h"
+#include "base/text/text.h"
 
 namespace cairn::node {
 namespace {

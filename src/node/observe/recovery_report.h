@@ -9,8 +9,8 @@
 #include <string>
 #include <utility>
 
+#include "core/replica/replica.h"
 #include "node/durable_state.h"
-#include "replica/replica.h"
 
 namespace cairn::node {
 

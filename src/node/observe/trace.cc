@@ -6,7 +6,7 @@
 #include <utility>
 #include <variant>
 
-#include "system/clock.h"
+#include "base/system/clock.h"
 
 namespace cairn::node {
 namespace {

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "api/call.h"
-#include "replica/replica.h"
+#include "core/replica/replica.h"
 
 namespace cairn::node {
 

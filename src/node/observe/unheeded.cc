@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "common/roster.h"
+#include "base/common/roster.h"
 
 namespace cairn::node {
 namespace {

@@ -1,9 +1,9 @@
 #pragma once
-// Says why the replica does not heed a sender (replica/fencing/strangers.h): in the log, with the next step, and
+// Says why the replica does not heed a sender (core/replica/fencing/strangers.h): in the log, with the next step, and
 // to a replaced node itself.
 
+#include "core/replica/replica.h"
 #include "net/peers/peer_network.h"
-#include "replica/replica.h"
 
 namespace cairn::node {
 

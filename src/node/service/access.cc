@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "api/operation.h"
-#include "chain/sha256.h"
-#include "common/coding.h"
+#include "base/common/coding.h"
+#include "core/chain/sha256.h"
 
 namespace cairn::node {
 

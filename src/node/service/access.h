@@ -6,8 +6,8 @@
 #include <functional>
 #include <string>
 
-#include "door/door.h"
 #include "net/wire/warn_limiter.h"
+#include "node/door/door.h"
 
 namespace cairn::node {
 
@@ -33,7 +33,7 @@ class Access {
 
 /// The session of a client as the cluster knows it. So nobody can begin a session with the id of somebody
 /// else, and keep him out: that takes 2^64 tries. (A session that exists is its author's in any case, see
-/// kv/sessions.h.) Without an author it is the client's own id.
+/// core/kv/sessions.h.) Without an author it is the client's own id.
 [[nodiscard]] ClientId SessionOf(const Author& author, ClientId client);
 
 }  // namespace cairn::node

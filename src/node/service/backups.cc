@@ -6,11 +6,11 @@
 #include <cerrno>
 #include <utility>
 
-#include "backup/format.h"
-#include "common/coding.h"
-#include "common/limits.h"
+#include "base/common/coding.h"
+#include "base/common/limits.h"
+#include "base/system/clock.h"
+#include "formats/backup/format.h"
 #include "storage/files/files.h"
-#include "system/clock.h"
 
 namespace cairn::node {
 namespace {

@@ -16,10 +16,10 @@
 #include <vector>
 
 #include "api/call.h"
-#include "door/door.h"
-#include "engine/shares.h"
+#include "core/engine/shares.h"
+#include "core/replica/replica.h"
+#include "node/door/door.h"
 #include "node/durable_state.h"
-#include "replica/replica.h"
 
 namespace cairn::node {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "chain/closing.h"
-#include "common/retention.h"
+#include "base/common/retention.h"
+#include "core/chain/closing.h"
 
 namespace cairn::node {
 namespace {

@@ -3,9 +3,9 @@
 
 #include <optional>
 
-#include "door/door.h"
+#include "core/replica/replica.h"
+#include "node/door/door.h"
 #include "node/durable_state.h"
-#include "replica/replica.h"
 
 namespace cairn::node {
 

@@ -5,8 +5,8 @@
 
 #include "api/operation.h"
 #include "api/permission.h"
-#include "common/limits.h"
-#include "kv/changes.h"
+#include "base/common/limits.h"
+#include "core/kv/changes.h"
 
 namespace cairn::node {
 namespace {
@@ -14,7 +14,7 @@ namespace {
 /// After this time the client asks another node.
 constexpr Micros kHeadPatience = 1 * kSecond;
 
-/// A proof must fit into one reply (codec/wire.h).
+/// A proof must fit into one reply (net/codec/wire.h).
 constexpr std::size_t kMaxServedProofBytes =
     2 * (kMaxKeyBytes + kMaxValueBytes) + std::size_t{60} * 1024;
 

@@ -1,8 +1,8 @@
 #pragma once
 // Signed heads, receipts and proofs of entries for clients. Each needs a head that a majority signs, so these calls
-// wait for one (replica/heads.h) while the node goes on with its work. A head that a client asks for
+// wait for one (core/replica/proofs/heads.h) while the node goes on with its work. A head that a client asks for
 // covers every write acknowledged before, whichever node is asked: it starts from a read point (R9).
-// An outcome or entries then need a second round of signatures (replica/statements.h).
+// An outcome or entries then need a second round of signatures (core/replica/proofs/statements.h).
 
 #include <functional>
 #include <memory>
@@ -11,11 +11,11 @@
 #include <variant>
 #include <vector>
 
-#include "chain/proof_maker.h"
-#include "door/door.h"
-#include "engine/reads.h"
+#include "core/chain/proof_maker.h"
+#include "core/engine/reads.h"
+#include "core/replica/replica.h"
+#include "node/door/door.h"
 #include "node/durable_state.h"
-#include "replica/replica.h"
 
 namespace cairn::node {
 

@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "api/operation.h"
-#include "chain/block_format.h"
-#include "common/check.h"
-#include "common/limits.h"
-#include "system/clock.h"
+#include "base/common/check.h"
+#include "base/common/limits.h"
+#include "base/system/clock.h"
+#include "core/chain/block_format.h"
 
 namespace cairn::node {
 namespace {

@@ -1,5 +1,5 @@
 #pragma once
-// Connects the node's doors to the engine (engine/calls.h). It checks each call's permission, and serves the
+// Connects the node's doors to the engine (core/engine/calls.h). It checks each call's permission, and serves the
 // calls that need the process or its files: status, faults, trace, chain, proofs and backups.
 
 #include <functional>
@@ -8,8 +8,9 @@
 
 #include "api/call.h"
 #include "config/cluster.h"
-#include "door/door.h"
-#include "engine/calls.h"
+#include "core/engine/calls.h"
+#include "core/replica/replica.h"
+#include "node/door/door.h"
 #include "node/durable_state.h"
 #include "node/environment.h"
 #include "node/observe/metrics.h"
@@ -17,7 +18,6 @@
 #include "node/service/backups.h"
 #include "node/service/door_facts.h"
 #include "node/service/proofs.h"
-#include "replica/replica.h"
 
 namespace cairn::node {
 

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "chain/block_format.h"
-#include "common/check.h"
+#include "base/common/check.h"
+#include "core/chain/block_format.h"
 
 namespace cairn::bench {
 namespace {

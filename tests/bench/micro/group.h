@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "kv/table.h"
-#include "replica/replica.h"
+#include "core/kv/table.h"
+#include "core/replica/replica.h"
 
 namespace cairn::bench {
 

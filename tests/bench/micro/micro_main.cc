@@ -12,12 +12,12 @@
 #include <string>
 #include <vector>
 
+#include "base/common/check.h"
 #include "bench/micro/allocations.h"
 #include "bench/micro/group.h"
-#include "chain/block_format.h"
-#include "codec/client_codec.h"
-#include "common/check.h"
-#include "kv/state_machine.h"
+#include "core/chain/block_format.h"
+#include "core/kv/state_machine.h"
+#include "net/codec/client_codec.h"
 #include "storage/ledger/ledger.h"
 #include "storage/state/state.h"
 

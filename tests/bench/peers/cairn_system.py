@@ -12,7 +12,7 @@ from cluster import PROGRAM, Cluster, clean_environment  # found because of the 
 from load import Shell
 
 MODEL_PROGRAM = pathlib.Path(PROGRAM).parent / "cairn-model-bench"
-# What a request and a block take beside key and value: see src/chain/record.h and block.h.
+# What a request and a block take beside key and value: see src/core/chain/record.h and block.h.
 HEADER_BYTES = 100
 REQUEST_BYTES = 4 + 42
 # As the generators of the others.

@@ -6,7 +6,7 @@
 #include <sstream>
 
 #include "cli/command_fixture.h"
-#include "render/render.h"
+#include "cli/render/render.h"
 
 namespace cairn::cli {
 namespace {

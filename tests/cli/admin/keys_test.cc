@@ -4,7 +4,7 @@
 
 #include <sstream>
 
-#include "keys/key_file.h"
+#include "base/keys/key_file.h"
 #include "tests/storage/temp_directory.h"
 
 namespace cairn::cli {

@@ -2,9 +2,9 @@
 
 #include <gtest/gtest.h>
 
-#include "chain/block_format.h"
 #include "client/admin.h"
 #include "client/fake_cluster.h"
+#include "core/chain/block_format.h"
 
 namespace cairn::cli {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/common/coding.h"
 #include "client/fake_cluster.h"
-#include "common/coding.h"
 #include "tests/backup/backup_stage.h"
 
 namespace cairn::cli {

@@ -2,11 +2,11 @@
 
 #include <gtest/gtest.h>
 
-#include "chain/block_format.h"
+#include "base/common/coding.h"
+#include "base/common/limits.h"
 #include "cli/backup/backup_nodes.h"
 #include "client/fake_cluster.h"
-#include "common/coding.h"
-#include "common/limits.h"
+#include "core/chain/block_format.h"
 
 namespace cairn::cli {
 namespace {

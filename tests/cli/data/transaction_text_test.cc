@@ -1,4 +1,4 @@
-#include "render/transaction_text.h"
+#include "cli/render/transaction_text.h"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
+#include "base/text/json.h"
 #include "cli/command_fixture.h"
-#include "text/json.h"
 
 namespace cairn::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "api/transaction_format.h"
-#include "chain/block_format.h"
+#include "core/chain/block_format.h"
 
 namespace cairn::cli {
 namespace {

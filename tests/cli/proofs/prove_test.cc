@@ -5,11 +5,11 @@
 #include <cstdlib>
 #include <sstream>
 
-#include "chain/fork.h"
 #include "cli/proofs/kept_heads.h"
 #include "cli/proofs/proof_file.h"
 #include "client/head_memory.h"
 #include "client/link/acquaintance.h"
+#include "core/chain/fork.h"
 #include "storage/files/files.h"
 #include "tests/chain/proof_stage.h"
 #include "tests/common/contains.h"

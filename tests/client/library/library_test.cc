@@ -6,8 +6,8 @@
 #include <set>
 
 #include "api/transaction_format.h"
+#include "base/common/limits.h"
 #include "client/fake_members.h"
-#include "common/limits.h"
 
 namespace cairn {
 namespace {

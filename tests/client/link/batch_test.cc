@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "base/common/limits.h"
 #include "client/fake_cluster.h"
-#include "common/limits.h"
 
 namespace cairn::client {
 namespace {

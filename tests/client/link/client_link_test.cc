@@ -6,8 +6,8 @@
 #include <chrono>
 #include <thread>
 
-#include "codec/client_codec.h"
 #include "door/nodes.h"
+#include "net/codec/client_codec.h"
 
 namespace cairn::client {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/text/text.h"
 #include "client/fake_cluster.h"
-#include "text/text.h"
 
 namespace cairn::client {
 namespace {

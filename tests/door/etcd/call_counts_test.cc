@@ -1,4 +1,4 @@
-#include "door/etcd/call_counts.h"
+#include "node/door/etcd/call_counts.h"
 
 #include <gtest/gtest.h>
 

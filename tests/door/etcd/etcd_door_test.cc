@@ -1,4 +1,4 @@
-#include "door/etcd/etcd_door.h"
+#include "node/door/etcd/etcd_door.h"
 
 #include <gtest/gtest.h>
 

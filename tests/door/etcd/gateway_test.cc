@@ -2,9 +2,9 @@
 
 #include <vector>
 
+#include "base/text/json.h"
 #include "tests/door/etcd/open_door.h"
 #include "tests/net/http/test_client.h"
-#include "text/json.h"
 
 namespace cairn::door::etcd {
 namespace {

@@ -10,11 +10,11 @@
 #include <variant>
 #include <vector>
 
+#include "base/text/json.h"
 #include "proto/etcd/etcd.pb.h"
 #include "tests/door/etcd/open_door.h"
 #include "tests/net/grpc/grpc_client.h"
 #include "tests/net/http/test_client.h"
-#include "text/json.h"
 
 namespace cairn::door::etcd {
 namespace {

@@ -10,12 +10,12 @@
 
 #include "api/call.h"
 #include "api/lease.h"
-#include "chain/block_format.h"
-#include "door/etcd/port.h"
-#include "kv/history.h"
-#include "kv/range.h"
-#include "kv/state_machine.h"
-#include "kv/version_index.h"
+#include "core/chain/block_format.h"
+#include "core/kv/history.h"
+#include "core/kv/range.h"
+#include "core/kv/state_machine.h"
+#include "core/kv/version_index.h"
+#include "node/door/etcd/port.h"
 
 namespace cairn::door::etcd::testing {
 

@@ -1,10 +1,10 @@
-#include "door/etcd/message_wire.h"
+#include "node/door/etcd/message_wire.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "door/etcd/message_json.h"
+#include "node/door/etcd/message_json.h"
 #include "proto/etcd/etcd.pb.h"
 
 namespace cairn::door::etcd {

@@ -9,7 +9,7 @@
 #include <utility>
 #include <variant>
 
-#include "door/etcd/etcd_door.h"
+#include "node/door/etcd/etcd_door.h"
 #include "tests/door/etcd/memory_node.h"
 #include "tests/door/node_loop.h"
 #include "tests/net/ports.h"

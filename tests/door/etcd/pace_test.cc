@@ -1,4 +1,4 @@
-#include "door/etcd/pace.h"
+#include "node/door/etcd/pace.h"
 
 #include <gtest/gtest.h>
 

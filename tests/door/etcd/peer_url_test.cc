@@ -1,4 +1,4 @@
-#include "door/etcd/peer_url.h"
+#include "node/door/etcd/peer_url.h"
 
 #include <gtest/gtest.h>
 

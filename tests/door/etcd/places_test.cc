@@ -1,4 +1,4 @@
-#include "door/etcd/places.h"
+#include "node/door/etcd/places.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "door/etcd/remote_api.h"
+#include "node/door/etcd/remote_api.h"
 
 #include <gtest/gtest.h>
 

@@ -6,13 +6,13 @@
 #include <string>
 #include <vector>
 
-#include "door/etcd/locks.h"
-#include "door/etcd/probes.h"
-#include "door/etcd/waiters.h"
+#include "base/text/json.h"
+#include "node/door/etcd/locks.h"
+#include "node/door/etcd/probes.h"
+#include "node/door/etcd/waiters.h"
 #include "tests/door/etcd/open_door.h"
 #include "tests/net/grpc/grpc_client.h"
 #include "tests/net/http/test_client.h"
-#include "text/json.h"
 
 namespace cairn::door::etcd {
 namespace {

@@ -1,10 +1,10 @@
-#include "door/etcd/snapshot_file.h"
+#include "node/door/etcd/snapshot_file.h"
 
 #include <gtest/gtest.h>
 
 #include <map>
 
-#include "common/coding.h"
+#include "base/common/coding.h"
 
 namespace cairn::door::etcd {
 namespace {

@@ -1,4 +1,4 @@
-#include "door/etcd/watch_stream.h"
+#include "node/door/etcd/watch_stream.h"
 
 #include <gtest/gtest.h>
 
@@ -14,7 +14,7 @@
 
 #include "api/compaction.h"
 #include "api/transaction_format.h"
-#include "system/clock.h"
+#include "base/system/clock.h"
 #include "tests/door/etcd/memory_node.h"
 #include "tests/door/node_loop.h"
 

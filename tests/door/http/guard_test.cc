@@ -1,4 +1,4 @@
-#include "door/http/guard.h"
+#include "node/door/http/guard.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "door/http/http_door.h"
+#include "node/door/http/http_door.h"
 
 #include <gtest/gtest.h>
 
@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "api/transaction_format.h"
-#include "chain/block_format.h"
-#include "chain/sha256.h"
-#include "common/limits.h"
-#include "door/http/page_files.h"
+#include "base/common/limits.h"
+#include "core/chain/block_format.h"
+#include "core/chain/sha256.h"
+#include "node/door/http/page_files.h"
 #include "tests/door/http/http_client.h"
 #include "tests/door/node_loop.h"
 

@@ -1,4 +1,4 @@
-#include "door/native/client_door.h"
+#include "node/door/native/client_door.h"
 
 #include <gtest/gtest.h>
 #include <poll.h>

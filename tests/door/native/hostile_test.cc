@@ -11,10 +11,10 @@
 #include <string>
 
 #include "client/link/client_link.h"
-#include "codec/client_codec.h"
-#include "door/native/zmtp/listener.h"
 #include "door/nodes.h"
+#include "net/codec/client_codec.h"
 #include "net/peers/multipart.h"
+#include "net/zmtp/listener.h"
 
 namespace cairn::door {
 namespace {

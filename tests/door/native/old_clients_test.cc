@@ -1,11 +1,11 @@
-#include "door/native/old_clients.h"
+#include "node/door/native/old_clients.h"
 
 #include <gtest/gtest.h>
 
 #include "api/transaction_format.h"
-#include "chain/block_format.h"
-#include "common/limits.h"
-#include "common/retention.h"
+#include "base/common/limits.h"
+#include "base/common/retention.h"
+#include "core/chain/block_format.h"
 
 namespace cairn::door {
 namespace {

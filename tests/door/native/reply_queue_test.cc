@@ -1,4 +1,4 @@
-#include "door/native/reply_queue.h"
+#include "node/door/native/reply_queue.h"
 
 #include <gtest/gtest.h>
 

@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include "keys/tls_files.h"
+#include "base/keys/tls_files.h"
 #include "net/http/message.h"
 
 struct nghttp2_session;

@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
+#include "core/replica/lane.h"
 #include "door/nodes.h"
-#include "replica/lane.h"
 
 namespace cairn::net {
 namespace {

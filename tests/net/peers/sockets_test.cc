@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <list>
 
-#include "common/coding.h"
-#include "common/limits.h"
+#include "base/common/coding.h"
+#include "base/common/limits.h"
 #include "door/nodes.h"
 #include "net/peers/multipart.h"
 #include "net/peers/visitors.h"

@@ -7,9 +7,9 @@
 
 #include <functional>
 
-#include "door/native/zmtp/listener.h"
 #include "net/wire/endpoint.h"
 #include "net/wire/zmq_io.h"
+#include "net/zmtp/listener.h"
 #include "tests/net/ports.h"
 #include "tests/net/strangers.h"
 

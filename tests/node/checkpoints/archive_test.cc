@@ -5,7 +5,7 @@
 #include <thread>
 #include <utility>
 
-#include "backup/frame_reader.h"
+#include "formats/backup/frame_reader.h"
 #include "tests/common/contains.h"
 #include "tests/storage/base_stage.h"
 

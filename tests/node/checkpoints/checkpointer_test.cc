@@ -4,7 +4,7 @@
 
 #include <filesystem>
 
-#include "kv/store.h"
+#include "core/kv/store.h"
 #include "node/fixture.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "chain/block_format.h"
+#include "core/chain/block_format.h"
 
 namespace cairn::node {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 
 namespace cairn::node {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "system/clock.h"
+#include "base/system/clock.h"
 #include "tests/common/contains.h"
 #include "tests/node/fixture.h"
 

@@ -6,8 +6,8 @@
 
 #include "api/compaction.h"
 #include "api/transaction_format.h"
+#include "base/system/clock.h"
 #include "node/fixture.h"
-#include "system/clock.h"
 #include "tests/engine/queue_door.h"
 
 namespace cairn::node {

@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 #include "node/fixture.h"
 
 namespace cairn::node {

@@ -1,4 +1,4 @@
-#include "replica/fencing/doubts.h"
+#include "core/replica/fencing/doubts.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "replica/fencing/era.h"
+#include "core/replica/fencing/era.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // Whose messages a node accepts, and the effect of one message and of a repeated one (R7).
 
-#include "replica/fencing/fencing.h"
+#include "core/replica/fencing/fencing.h"
 
 #include <gtest/gtest.h>
 

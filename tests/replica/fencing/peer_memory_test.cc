@@ -1,4 +1,4 @@
-#include "replica/fencing/peer_memory.h"
+#include "core/replica/fencing/peer_memory.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "replica/fencing/strangers.h"
+#include "core/replica/fencing/strangers.h"
 
 #include <gtest/gtest.h>
 

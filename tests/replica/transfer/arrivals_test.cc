@@ -1,4 +1,4 @@
-#include "replica/transfer/arrivals.h"
+#include "core/replica/transfer/arrivals.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "replica/transfer/catch_up.h"
+#include "core/replica/transfer/catch_up.h"
 
 #include <gtest/gtest.h>
 

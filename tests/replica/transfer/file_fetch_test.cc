@@ -1,4 +1,4 @@
-#include "replica/transfer/file_fetch.h"
+#include "core/replica/transfer/file_fetch.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "replica/transfer/learner.h"
+#include "core/replica/transfer/learner.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // When a leader seals kRetain, kCheckpoint and kPrune.
 
-#include "replica/transfer/prune_planner.h"
+#include "core/replica/transfer/prune_planner.h"
 
 #include "replica/transfer/pruning_stage.h"
 

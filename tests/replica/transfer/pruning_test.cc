@@ -1,6 +1,6 @@
 // What a node does with its checkpoint files, whoever leads.
 
-#include "replica/transfer/pruning.h"
+#include "core/replica/transfer/pruning.h"
 
 #include "replica/transfer/pruning_stage.h"
 #include "replica/transfer/served_file.h"

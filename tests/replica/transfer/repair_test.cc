@@ -1,4 +1,4 @@
-#include "replica/transfer/repair.h"
+#include "core/replica/transfer/repair.h"
 
 #include <gtest/gtest.h>
 

@@ -4,9 +4,9 @@
 #include <string>
 #include <string_view>
 
-#include "checkpoint/file_writer.h"
-#include "common/block.h"
-#include "replica/transfer/file_fetch.h"
+#include "base/common/block.h"
+#include "core/checkpoint/file_writer.h"
+#include "core/replica/transfer/file_fetch.h"
 
 namespace cairn::replica {
 

@@ -1,4 +1,4 @@
-#include "replica/transfer/startup_transfer.h"
+#include "core/replica/transfer/startup_transfer.h"
 
 #include <gtest/gtest.h>
 
@@ -8,8 +8,8 @@
 #include <variant>
 #include <vector>
 
+#include "core/replica/transfer/rules.h"
 #include "replica/one_node.h"
-#include "replica/transfer/rules.h"
 #include "replica/transfer/served_file.h"
 
 namespace cairn::replica {

@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <map>
 
-#include "kv/retention.h"
+#include "core/kv/retention.h"
 #include "storage/checkpoints/base_file.h"
 #include "storage/checkpoints/new_checkpoint.h"
 #include "storage/history/history_store.h"

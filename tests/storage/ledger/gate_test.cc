@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 #include "storage/salvage/readable_chain.h"
 #include "storage/salvage/salvage.h"
 #include "tests/storage/chains.h"

@@ -4,7 +4,7 @@
 
 #include <map>
 
-#include "common/coding.h"
+#include "base/common/coding.h"
 #include "rocksdb/db.h"
 #include "storage/files/db_out_ptr.h"
 #include "storage/ledger/schema.h"

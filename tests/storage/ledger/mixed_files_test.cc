@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <vector>
 
-#include "common/coding.h"
+#include "base/common/coding.h"
 #include "rocksdb/write_batch.h"
 #include "tests/storage/temp_directory.h"
 

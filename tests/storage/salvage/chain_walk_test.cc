@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <map>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 #include "storage/salvage/salvage.h"
 #include "tests/storage/chains.h"
 

@@ -4,7 +4,7 @@
 
 #include <thread>
 
-#include "common/limits.h"
+#include "base/common/limits.h"
 #include "storage/files/files.h"
 #include "storage/state/state_eraser.h"
 #include "tests/storage/await_rocksdb.h"

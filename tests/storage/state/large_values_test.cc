@@ -7,8 +7,8 @@
 #include <random>
 
 #include "api/transaction_format.h"
-#include "kv/range.h"
-#include "kv/state_machine.h"
+#include "core/kv/range.h"
+#include "core/kv/state_machine.h"
 #include "rocksdb/iostats_context.h"
 #include "storage/files/db_out_ptr.h"
 #include "storage/files/files.h"

@@ -1,9 +1,9 @@
-// What a watch reads from the state on disk (kv/history.h).
+// What a watch reads from the state on disk (core/kv/history.h).
 
 #include <gtest/gtest.h>
 
-#include "chain/block_format.h"
-#include "kv/history.h"
+#include "core/chain/block_format.h"
+#include "core/kv/history.h"
 #include "storage/state/state.h"
 #include "tests/storage/temp_directory.h"
 

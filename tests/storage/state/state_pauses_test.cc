@@ -1,4 +1,4 @@
-// A long delete in the state on disk (kv/state_machine.h).
+// A long delete in the state on disk (core/kv/state_machine.h).
 
 #include <gtest/gtest.h>
 
@@ -6,8 +6,8 @@
 #include <string>
 
 #include "api/transaction_format.h"
-#include "chain/block_format.h"
-#include "kv/state_machine.h"
+#include "core/chain/block_format.h"
+#include "core/kv/state_machine.h"
 #include "storage/state/state.h"
 #include "tests/storage/temp_directory.h"
 

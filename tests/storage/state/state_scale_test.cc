@@ -9,9 +9,9 @@
 #include <iostream>
 #include <map>
 
-#include "chain/block_format.h"
-#include "kv/history.h"
-#include "kv/range.h"
+#include "core/chain/block_format.h"
+#include "core/kv/history.h"
+#include "core/kv/range.h"
 #include "rocksdb/perf_context.h"
 #include "storage/state/state.h"
 #include "tests/storage/await_rocksdb.h"

@@ -6,7 +6,7 @@
 #include <deque>
 #include <random>
 
-#include "kv/record.h"
+#include "core/kv/record.h"
 #include "tests/storage/temp_directory.h"
 
 namespace cairn::storage {

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "kv/changes.h"
+#include "core/kv/changes.h"
 #include "tests/storage/base_stage.h"
 
 namespace cairn::storage {

@@ -6,7 +6,7 @@
 #include <fstream>
 #include <random>
 
-#include "kv/range.h"
+#include "core/kv/range.h"
 #include "rocksdb/perf_context.h"
 #include "storage/state/state.h"
 #include "tests/storage/temp_directory.h"

@@ -5,9 +5,9 @@
 #include <random>
 #include <thread>
 
-#include "kv/part_limits.h"
-#include "kv/store.h"
-#include "kv/table_rows.h"
+#include "core/kv/part_limits.h"
+#include "core/kv/store.h"
+#include "core/kv/table_rows.h"
 #include "rocksdb/perf_context.h"
 #include "storage/state/state_eraser.h"
 #include "tests/storage/temp_directory.h"

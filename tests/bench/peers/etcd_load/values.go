@@ -6,7 +6,7 @@ import (
 	"unsafe"
 )
 
-// randomValue returns bytes that do not compress, by the algorithm of src/load/random_bytes.h.
+// randomValue returns bytes that do not compress, by the algorithm of src/cli/load/random_bytes.h.
 func randomValue(random *rand.Rand, size int) string {
 	seed := random.Uint64()
 	value := make([]byte, size, (size+7)/8*8)

@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
-#include "load/random_bytes.h"
+#include "cli/load/random_bytes.h"
 
 namespace zookeeper_load {
 namespace {

@@ -21,8 +21,8 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
+#include "cli/load/random_bytes.h"
 #include "load.h"
-#include "load/random_bytes.h"
 #include "options.h"
 #include "session.h"
 

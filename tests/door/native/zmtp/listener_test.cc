@@ -1,4 +1,4 @@
-#include "door/native/zmtp/listener.h"
+#include "net/zmtp/listener.h"
 
 #include <gtest/gtest.h>
 #include <poll.h>

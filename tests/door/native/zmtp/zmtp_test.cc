@@ -1,4 +1,4 @@
-#include "door/native/zmtp/zmtp.h"
+#include "net/zmtp/zmtp.h"
 
 #include <gtest/gtest.h>
 

@@ -1,0 +1,147 @@
+#include "api/json/block_json.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "api/compaction.h"
+#include "api/json/members_json.h"
+#include "api/json/status_json.h"
+#include "api/json/transaction_json.h"
+#include "api/lease.h"
+#include "api/operation.h"
+#include "api/transaction_format.h"
+#include "base/common/coding.h"
+#include "base/common/version.h"
+#include "base/text/text.h"
+
+namespace cairn::json {
+namespace {
+
+constexpr std::size_t kShownRequests = 4;
+constexpr std::size_t kShownKeyBytes = 60;
+/// A summary decodes no larger transaction.
+constexpr std::size_t kShownTxnBytes = 4096;
+
+text::Json HeaderJson(const Block& block) {
+  text::Json json;
+  json["slot"] = block.slot();
+  json["hash"] = block.hash.Hex();
+  json["prev_hash"] = block.header.parent.Hex();
+  json["nonce"] = block.header.nonce;
+  json["time"] = block.header.time;
+  return json;
+}
+
+text::Json ValueJson(const Request& request) {
+  const api::OperationRow* row = api::FindOperation(request.op);
+  if (row != nullptr && !row->has_value) {
+    return nullptr;
+  }
+  if (api::IsTransaction(request.op)) {
+    const Result<api::Transaction> transaction = api::DecodeTransaction(request.value);
+    return transaction.ok() ? TransactionJson(transaction.value()) : text::BytesJson(request.value);
+  }
+  if (const auto grant = api::DecodeGrant(request.value); request.op == Op::kLease && grant) {
+    return {{"lease", text::ClientText(grant->id)}, {"seconds", grant->seconds}};
+  }
+  if (const auto end = api::DecodeRevoke(request.value); request.op == Op::kRevoke && end) {
+    return {{"lease", text::ClientText(end->id)}};
+  }
+  if (const auto first = api::DecodeCompaction(request.value);
+      request.op == Op::kCompact && first) {
+    return {{"revision", *first}};
+  }
+  if (const std::optional<ClusterVersion> version = VersionOf(request)) {
+    return {{"cluster_version", *version}};
+  }
+  if (const std::optional<Revision> to = SkipOf(request)) {
+    return {{"revision", *to}};
+  }
+  if (const std::optional<MembersRecord> record = MembersOf(request)) {
+    text::Json members = text::Json::array();
+    for (const Member& member : record->all) {
+      members.push_back(MemberJson(member));
+    }
+    return {{"previous", record->previous}, {"members", std::move(members)}};
+  }
+  if (const std::optional<RetentionPolicy> policy = RetainOf(request)) {
+    return PolicyJson(&*policy);
+  }
+  if (const std::optional<CheckpointRecord> record = CheckpointOf(request)) {
+    return {{"ordered", record->ordered}};
+  }
+  if (const std::optional<PruneRecord> record = PruneOf(request)) {
+    return {{"slot", record->slot},
+            {"digest", record->digest.Hex()},
+            {"revision", record->revision},
+            {"imported", record->imported}};
+  }
+  return text::BytesJson(request.value);
+}
+
+/// The key of a small transaction that is one put under a condition; empty for any other request.
+std::string KeyOfConditionalPut(const Request& request) {
+  if (!api::IsTransaction(request.op) || request.value.size() > kShownTxnBytes) {
+    return {};
+  }
+  const Result<api::Transaction> transaction = api::DecodeTransaction(request.value);
+  if (!transaction.ok() || transaction->compares.empty() || transaction->then.size() != 1 ||
+      !transaction->otherwise.empty()) {
+    return {};
+  }
+  const auto* const put = std::get_if<api::TxnPut>(&transaction->then.front());
+  return put == nullptr ? std::string() : put->key;
+}
+
+}  // namespace
+
+text::Json RequestJson(const Request& request, const std::string& author) {
+  if (request.op == Op::kHidden) {
+    return {{"hidden", Reader(request.value).Digest().Hex()}};
+  }
+  text::Json json;
+  json["op"] = api::NameOf(request.op);
+  json["key"] = text::BytesJson(request.key);
+  json["value"] = ValueJson(request);
+  json["client"] = text::ClientText(request.client);
+  json["sequence"] = request.sequence;
+  json["author"] = author.empty() ? text::Json(nullptr) : text::Json(author);
+  return json;
+}
+
+text::Json BlockSummary(const Block& block) {
+  text::Json json = HeaderJson(block);
+  json["count"] = block.requests.size();
+  json["bytes"] = block.encoded.size();
+  json["requests"] = text::Json::array();
+  for (const Request& request : block.requests) {
+    if (json["requests"].size() == kShownRequests) {
+      break;
+    }
+    json["requests"].push_back(
+        {{"op", api::NameOf(request.op)}, {"key", text::Quote(request.key, kShownKeyBytes)}});
+    if (const std::string key = KeyOfConditionalPut(request); !key.empty()) {
+      json["requests"].back()["may_put"] = text::Quote(key, kShownKeyBytes);
+    }
+  }
+  return json;
+}
+
+text::Json BlockJson(const Block& block, const std::function<std::string(const Author&)>& name_of) {
+  text::Json json = HeaderJson(block);
+  json["requests"] = text::Json::array();
+  for (const Request& request : block.requests) {
+    json["requests"].push_back(RequestJson(request, name_of(request.author)));
+  }
+  return json;
+}
+
+text::Json MarkUnchanged(text::Json block, const std::vector<Slot>& unchanged) {
+  if (std::ranges::count(unchanged, block["slot"].get<Slot>()) != 0) {
+    block["unchanged"] = true;
+  }
+  return block;
+}
+
+}  // namespace cairn::json

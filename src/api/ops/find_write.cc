@@ -1,0 +1,48 @@
+#include "api/ops/find_write.h"
+
+#include "base/text/text.h"
+
+namespace cairn::ops {
+
+void FindWrite::Read(api::View view, Revision revision) {
+  Await(&call_.emplace(api::RangeCall{.from = key_,
+                                      .to = api::KeyAfter(key_),
+                                      .limit = 1,
+                                      .keys_only = true,
+                                      .view = view,
+                                      .revision = revision},
+                       terms()));
+}
+
+void FindWrite::Advance() {
+  if (!call_) {
+    // The present is read first, because older versions make a node build its index.
+    return Read(api::View::kPresent, 0);
+  }
+  const api::RangePart& part = call_->part();
+  const bool is_present = std::get<api::RangeCall>(call_->call()).view == api::View::kPresent;
+  if (is_present && at_ > part.revision) {
+    End({Code::kFutureRevision, "the store has not reached revision " + std::to_string(at_) +
+                                    "; it is at " + std::to_string(part.revision)});
+  } else if (!is_present && at_ < part.compacted) {
+    End({Code::kCompacted, "revision " + std::to_string(at_) +
+                               " is compacted; the first one that can be read is " +
+                               std::to_string(part.compacted)});
+  } else if (!part.entries.empty() && (at_ == 0 || part.entries.front().revision <= at_)) {
+    const api::Entry& version = part.entries.front();
+    found_ = {.slot = version.slot, .key = key_, .revision = version.revision};
+    End({});
+  } else if (at_ == 0) {
+    End(Status::NotFound("there is no key " + text::Quote(key_) +
+                         "; for its delete or an earlier version, name a revision"));
+  } else if (is_present) {
+    Read(api::View::kVersions, at_);
+  } else {
+    End(Status::NotFound("the key " + text::Quote(key_) + " has no version up to revision " +
+                         std::to_string(at_) +
+                         (part.compacted == 0 ? "" : " that is not compacted") +
+                         "; `cairn history` lists its versions"));
+  }
+}
+
+}  // namespace cairn::ops

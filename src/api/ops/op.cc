@@ -1,0 +1,69 @@
+#include "api/ops/op.h"
+
+namespace cairn::ops {
+
+Step Compound::Next(Micros now) {
+  entries_.clear();
+  while (!ended()) {
+    if (awaited_ != nullptr) {
+      const Step step = awaited_->Next(now);
+      if (step.kind == Step::Kind::kCall || step.kind == Step::Kind::kWait) {
+        return step;
+      }
+      if (step.kind == Step::Kind::kEnd) {
+        const Status& outcome = std::exchange(awaited_, nullptr)->status();
+        if (!outcome.ok() && !Survives(outcome)) {
+          Fail(outcome);
+          break;
+        }
+      }
+    }
+    Advance();
+    if (std::exchange(emits_, false)) {
+      return {.kind = Step::Kind::kOutput};
+    }
+  }
+  return {};
+}
+
+void Compound::Take(api::ReplyBody reply) {
+  if (awaited_ != nullptr) {
+    awaited_->Take(std::move(reply));
+  }
+}
+
+void Compound::Cancel() {
+  if (ended()) {
+    return;
+  }
+  Status outcome = Status::Unavailable("the operation was cancelled");
+  if (Op* const op = std::exchange(awaited_, nullptr)) {
+    op->Cancel();
+    // A write may have been answered, and its answer not yet looked at.
+    const Code code = op->status().code();
+    if (code == Code::kUnknownOutcome || op->applied()) {
+      outcome = Status::Unknown(outcome.message());
+    }
+  }
+  Fail(outcome);
+}
+
+void Compound::Emit(std::vector<api::Entry> entries) {
+  entries_ = std::move(entries);
+  emits_ = true;
+}
+
+void Compound::Fail(const Status& failure) {
+  // All other codes promise that nothing was applied.
+  const bool misleads =
+      applied() && failure.code() != Code::kIntegrity && failure.code() != Code::kOther;
+  End(misleads ? Status::Unknown(failure.message()) : failure);
+}
+
+void Compound::Reset() {
+  awaited_ = nullptr;
+  entries_.clear();
+  Reopen();
+}
+
+}  // namespace cairn::ops

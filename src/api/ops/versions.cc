@@ -1,0 +1,28 @@
+#include "api/ops/versions.h"
+
+namespace cairn::ops {
+
+void Versions::Advance() {
+  Revision from = 0;  // the newest
+  if (call_) {
+    api::RangePart& part = call_->part();
+    count_ += part.entries.size();
+    slot_ = part.slot;
+    compacted_ = part.compacted;
+    from = part.revision;
+    if (!part.entries.empty()) {
+      Emit(std::move(part.entries));
+    }
+    if (from == 0 || (limit_ != 0 && count_ >= limit_)) {
+      return End({});
+    }
+  }
+  Await(&call_.emplace(api::RangeCall{.from = key_,
+                                      .to = api::KeyAfter(key_),
+                                      .limit = limit_ == 0 ? 0 : limit_ - count_,
+                                      .view = api::View::kVersions,
+                                      .revision = from},
+                       terms()));
+}
+
+}  // namespace cairn::ops

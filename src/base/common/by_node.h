@@ -1,0 +1,54 @@
+#pragma once
+// A table by the number of a node, for what is looked up many times in each turn.
+
+#include <array>
+#include <cstddef>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/common/check.h"
+#include "base/common/types.h"
+
+namespace cairn {
+
+template <typename T, std::size_t kLast = kMaxNodes>
+class ByNode {
+ public:
+  /// Replaces what the node has. Requires: id <= kLast.
+  T& Put(NodeId id, T element) {
+    CAIRN_CHECK(id <= kLast, "a node has a number that a cluster can have");
+    return elements_[id].emplace(std::move(element));
+  }
+
+  /// Requires: id <= kLast.
+  void Erase(NodeId id) { elements_.at(id).reset(); }
+
+  [[nodiscard]] bool contains(NodeId id) const { return id <= kLast && elements_[id].has_value(); }
+  /// Null if the node has nothing.
+  [[nodiscard]] const T* Find(NodeId id) const { return contains(id) ? &*elements_[id] : nullptr; }
+  /// Requires: contains(id).
+  [[nodiscard]] const T& at(NodeId id) const {
+    CAIRN_CHECK(contains(id), "a node that is looked up is known");
+    return *elements_[id];
+  }
+  [[nodiscard]] T& at(NodeId id) {
+    CAIRN_CHECK(contains(id), "a node that is looked up is known");
+    return *elements_[id];
+  }
+  /// Ascending.
+  [[nodiscard]] std::vector<NodeId> ids() const {
+    std::vector<NodeId> ids;
+    for (NodeId id = 0; id <= kLast; ++id) {
+      if (contains(id)) {
+        ids.push_back(id);
+      }
+    }
+    return ids;
+  }
+
+ private:
+  std::array<std::optional<T>, kLast + 1> elements_;
+};
+
+}  // namespace cairn

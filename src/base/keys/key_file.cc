@@ -1,0 +1,209 @@
+#include "base/keys/key_file.h"
+
+#include <fcntl.h>
+#include <sodium.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <cerrno>
+#include <cstring>
+
+#include "base/system/file.h"
+#include "base/text/lines.h"
+#include "base/text/text.h"
+
+namespace cairn::keys {
+namespace {
+
+constexpr std::size_t kMaxNameBytes = 64;
+constexpr std::size_t kMaxFileBytes = 4096;
+constexpr std::string_view kVersionLine = "cairn-key 1";
+
+std::string SecretText(const SecretKey& key) {
+  return text::Base64({reinterpret_cast<const char*>(key.bytes.data()), key.bytes.size()});
+}
+
+/// The lines that are neither empty nor comments. No message shows them: they may be secret.
+class Fields {
+ public:
+  explicit Fields(std::string_view bytes) : reader_(bytes) {}
+
+  /// Empty at the end.
+  std::string_view NextLine() {
+    for (++number_; const std::optional<text::Line> line = reader_.Next(); ++number_) {
+      if (!text::Trim(line->text).empty() && !text::IsComment(line->text)) {
+        return text::Trim(line->text);
+      }
+    }
+    return {};
+  }
+  /// The next line must be "field value". Empty if it is not.
+  std::string_view Take(std::string_view field) {
+    const std::string_view line = NextLine();
+    const std::size_t space = std::min(line.find_first_of(" \t"), line.size());
+    return line.substr(0, space) == field ? text::Trim(line.substr(space)) : std::string_view();
+  }
+  [[nodiscard]] bool AtEnd() { return NextLine().empty() && reader_.error().ok(); }
+  /// Of the line that was taken last.
+  [[nodiscard]] std::size_t number() const { return number_; }
+
+ private:
+  text::LineReader reader_;
+  std::size_t number_ = 0;
+};
+
+/// False if the next line is not this field with a key.
+bool TakeKey(std::string_view field, Fields* fields, PublicKey* key) {
+  const std::optional<PublicKey> taken = ParsePublicKey(fields->Take(field));
+  *key = taken.value_or(PublicKey());
+  return taken.has_value();
+}
+
+bool TakeSecret(std::string_view field, Fields* fields, SecretKey* key) {
+  PublicKey taken;
+  const bool right = TakeKey(field, fields, &taken);
+  key->bytes = taken.bytes;
+  sodium_memzero(taken.bytes.data(), taken.bytes.size());
+  return right;
+}
+
+/// The public halves must be those of the secret ones: else nobody would accept the key, and no
+/// message would say why.
+bool Agrees(const KeyFile& keys) {
+  PublicKey link;
+  crypto_scalarmult_base(link.bytes.data(), keys.link.secret.bytes.data());
+  PublicKey signing;
+  std::array<std::uint8_t, crypto_sign_SECRETKEYBYTES> unused;
+  crypto_sign_seed_keypair(signing.bytes.data(), unused.data(), keys.signing_seed.bytes.data());
+  sodium_memzero(unused.data(), unused.size());
+  return link == keys.link.public_key && signing == keys.signing_public;
+}
+
+Result<KeyFile> Parse(std::string_view text, const std::string& path) {
+  KeyFile keys;
+  Fields fields(text);
+  if (fields.NextLine() != kVersionLine) {
+    return Status::Usage(path +
+                         " is not a key file of version 1; `cairn keys new NAME` creates one");
+  }
+  keys.name = fields.Take("name");
+  const bool whole = CheckName(keys.name).ok() &&
+                     TakeKey("link-public", &fields, &keys.link.public_key) &&
+                     TakeSecret("link-secret", &fields, &keys.link.secret) &&
+                     TakeKey("signing-public", &fields, &keys.signing_public) &&
+                     TakeSecret("signing-secret", &fields, &keys.signing_seed) && fields.AtEnd();
+  if (!whole || !Agrees(keys)) {
+    return Status::Usage("the key file " + path + " is damaged" +
+                         (whole ? "" : " in line " + std::to_string(fields.number())) +
+                         "; restore it from a copy, or make a new key with `cairn keys "
+                         "new NAME` and put its public half into the cluster file");
+  }
+  return keys;
+}
+
+bool IsOursOrRoots(const struct stat& info) {
+  return info.st_uid == ::geteuid() || info.st_uid == 0;
+}
+
+/// systemd's credentials and the secrets of Kubernetes have mode 0440. No umask gives that mode, so
+/// somebody has chosen the group; 0640 is what a copy gets by accident.
+bool IsPrivate(mode_t mode) { return (mode & 077) == 0 || (mode & 0777) == 0440; }
+
+Status CheckAccess(int file, const std::string& path) {
+  struct stat info{};
+  if (::lstat(path.c_str(), &info) == 0 && S_ISLNK(info.st_mode) && !IsOursOrRoots(info)) {
+    return Status::Usage("the key file " + path +
+                         " is a symbolic link that another user has made; name the file itself");
+  }
+  if (::fstat(file, &info) != 0 || !S_ISREG(info.st_mode)) {
+    return Status::Usage(path + " is not a regular file; name a key file with --key");
+  }
+  if (!IsOursOrRoots(info)) {
+    return Status::Usage(
+        "the key file " + path +
+        " belongs to another user, who could read it; copy it, so that it is yours");
+  }
+  if (!IsPrivate(info.st_mode)) {
+    return Status::Usage("others can read or write the key file " + path +
+                         "; run chmod 600 on it, and if others may have read it, make a new key");
+  }
+  return Status::Ok();
+}
+
+}  // namespace
+
+Status CheckName(std::string_view name) {
+  const auto allowed = [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '.' || c == '-' || c == '_' ||
+           c == '@';
+  };
+  return !name.empty() && name.size() <= kMaxNameBytes && std::ranges::all_of(name, allowed)
+             ? Status::Ok()
+             : Status::Usage(
+                   "the name of a key must have 1 to 64 letters, digits, '.', '-', '_' and '@'");
+}
+
+KeyFile NewKeyFile(const std::string& name) {
+  KeyFile keys{name, NewLinkKeys(), {}, {}};
+  randombytes_buf(keys.signing_seed.bytes.data(), keys.signing_seed.bytes.size());
+  std::array<std::uint8_t, crypto_sign_SECRETKEYBYTES> unused;
+  crypto_sign_seed_keypair(keys.signing_public.bytes.data(), unused.data(),
+                           keys.signing_seed.bytes.data());
+  sodium_memzero(unused.data(), unused.size());
+  return keys;
+}
+
+Result<KeyFile> LoadKeyFile(const std::string& path) {
+  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (file < 0 && errno == ENOENT) {
+    return Status::Usage("there is no key file " + path +
+                         "; `cairn keys new NAME` makes a key, and --key FILE names another file");
+  }
+  if (file < 0) {
+    return Status::Usage("can't read the key file " + path + ": " + std::strerror(errno) +
+                         "; name another one with --key FILE");
+  }
+  const Status access = CheckAccess(file, path);
+  Result<std::string> text =
+      access.ok() ? system::ReadAll(file, kMaxFileBytes) : Result<std::string>(access);
+  ::close(file);
+  if (!text.ok()) {
+    return access.ok()
+               ? Status::Usage("can't read the key file " + path + ": " + text.status().message())
+               : access;
+  }
+  Result<KeyFile> keys = Parse(text.value(), path);
+  std::string wiped = std::move(text).value();
+  sodium_memzero(wiped.data(), wiped.size());
+  return keys;
+}
+
+Status SaveKeyFile(const std::string& path, const KeyFile& keys) {
+  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+  if (file < 0) {
+    return Status::Usage(errno == EEXIST
+                             ? path +
+                                   " exists, and a key that is overwritten is lost for ever; "
+                                   "name another file, or remove it yourself"
+                             : "can't create the key file " + path + ": " + std::strerror(errno));
+  }
+  std::string text = std::string(kVersionLine) + "\nname " + keys.name + "\nlink-public " +
+                     keys.link.public_key.Text() + "\nlink-secret " + SecretText(keys.link.secret) +
+                     "\nsigning-public " + keys.signing_public.Text() + "\nsigning-secret " +
+                     SecretText(keys.signing_seed) + "\n";
+  const bool whole = ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
+                     ::fsync(file) == 0;
+  const int error = errno;
+  ::close(file);
+  sodium_memzero(text.data(), text.size());
+  if (!whole) {
+    ::unlink(path.c_str());
+    return Status::Other("can't write the key file " + path + ": " + std::strerror(error));
+  }
+  return Status::Ok();
+}
+
+}  // namespace cairn::keys

@@ -1,0 +1,54 @@
+#include "base/keys/login_token.h"
+
+#include <sodium.h>
+
+#include <array>
+
+#include "base/keys/key.h"
+
+namespace cairn::keys {
+namespace {
+
+/// Encrypts or decrypts in place. The nonce can be constant, because each key encrypts only one password.
+void ApplyLoginCipher(const Hash& password_hash, std::string* text) {
+  InitSodium();
+  std::array<unsigned char, crypto_stream_KEYBYTES> key{};
+  crypto_kdf_derive_from_key(key.data(), key.size(), 1, "cairnlog", password_hash.bytes.data());
+  const std::array<unsigned char, crypto_stream_NONCEBYTES> nonce{};
+  auto* const bytes = reinterpret_cast<unsigned char*>(text->data());
+  crypto_stream_xor(bytes, bytes, text->size(), nonce.data(), key.data());
+}
+
+}  // namespace
+
+std::string MakeLoginToken(std::string_view name, std::string_view password,
+                           const Hash& password_hash) {
+  std::string cipher(password);
+  ApplyLoginCipher(password_hash, &cipher);
+  std::string hex(2 * cipher.size() + 1, '\0');
+  sodium_bin2hex(hex.data(), hex.size(), reinterpret_cast<const unsigned char*>(cipher.data()),
+                 cipher.size());
+  hex.pop_back();
+  return std::string(name) + "." + hex;
+}
+
+std::optional<std::string> PasswordInLoginToken(
+    std::string_view token,
+    const std::function<std::optional<Hash>(std::string_view name)>& hash_of) {
+  const std::size_t dot = token.rfind('.');
+  const std::optional<Hash> hash =
+      dot == std::string_view::npos ? std::nullopt : hash_of(token.substr(0, dot));
+  if (!hash) {
+    return std::nullopt;
+  }
+  const std::string_view hex = token.substr(dot + 1);
+  std::string password(hex.size() / 2, '\0');
+  if (sodium_hex2bin(reinterpret_cast<unsigned char*>(password.data()), password.size(), hex.data(),
+                     hex.size(), nullptr, nullptr, nullptr) != 0) {
+    return std::nullopt;
+  }
+  ApplyLoginCipher(*hash, &password);
+  return password;
+}
+
+}  // namespace cairn::keys

@@ -1,0 +1,54 @@
+#include "base/system/clock.h"
+
+#include <sys/random.h>
+#include <time.h>
+
+#include <cerrno>
+
+#include "base/common/check.h"
+
+namespace cairn::system {
+namespace {
+
+Micros Now(clockid_t clock) {
+  timespec time{};
+  CAIRN_CHECK(::clock_gettime(clock, &time) == 0, "the kernel has this clock");
+  return static_cast<Micros>(time.tv_sec) * 1'000'000 + static_cast<Micros>(time.tv_nsec) / 1000;
+}
+
+}  // namespace
+
+Micros MonotonicNow() { return Now(CLOCK_BOOTTIME); }
+
+Micros ThreadTime() { return Now(CLOCK_THREAD_CPUTIME_ID); }
+
+bool WorkLimit::IsOver() {
+  const Micros now = MonotonicNow();
+  if (first_until_ == 0) {
+    first_until_ = now + half_;
+  }
+  if (now < first_until_) {
+    return false;
+  }
+  const Micros time = ThreadTime();
+  if (until_ == 0) {
+    until_ = time + half_;
+  }
+  return time >= until_;
+}
+
+Micros WallNow() { return Now(CLOCK_REALTIME); }
+
+std::uint64_t RandomBits() {
+  std::uint64_t bits = 0;
+  // The kernel returns up to 256 bytes completely or not at all. A process that went on without
+  // randomness could be taken for another one.
+  ssize_t got = -1;
+  do {
+    got = ::getrandom(&bits, sizeof bits, 0);
+  } while (got < 0 && errno == EINTR);
+  CAIRN_CHECK(got == static_cast<ssize_t>(sizeof bits), "the kernel gives random bytes");
+  return bits;
+}
+
+}  // namespace cairn::system

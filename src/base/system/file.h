@@ -1,0 +1,64 @@
+#pragma once
+// Reads and writes whole files. The streams of the standard library can't tell an error from the end of
+// the input, and can't make a file durable.
+
+#include <sys/types.h>
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/common/status.h"
+
+namespace cairn::system {
+
+/// Owns a file descriptor and closes it. Closing does not make written data durable: a caller that
+/// needs durability must sync first.
+class FileDescriptor {
+ public:
+  FileDescriptor() = default;
+  explicit FileDescriptor(int fd) : fd_(fd) {}
+  FileDescriptor(FileDescriptor&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
+  FileDescriptor& operator=(FileDescriptor&& other) noexcept;
+  ~FileDescriptor();
+
+  [[nodiscard]] int get() const { return fd_; }
+  [[nodiscard]] bool valid() const { return fd_ >= 0; }
+
+ private:
+  int fd_ = -1;
+};
+
+/// All bytes up to the end, or the first `most`. Other, with the system's message, if a read fails.
+[[nodiscard]] Result<std::string> ReadAll(int descriptor, std::size_t most);
+/// Like ReadAll, but for all bytes after the first one it waits 20 ms at most.
+[[nodiscard]] Result<std::string> ReadSome(int descriptor, std::size_t most);
+
+/// A failed system call. Each caller builds its own message from it.
+struct FileError {
+  enum class Step { kNone, kCreate, kWrite, kRename, kSyncDirectory };
+
+  Step step = Step::kNone;  ///< The step that failed. After kCreate, no file was created.
+  int number = 0;           ///< The errno, or 0 if nothing failed.
+  std::string action = {};  ///< Fits "could not <action> <path>".
+  std::string path = {};
+  std::string_view advice = {};
+};
+
+/// Writes all of the bytes at the offset, and does not sync. Returns 0 or an errno.
+[[nodiscard]] int WriteAt(int descriptor, std::string_view bytes, std::size_t offset);
+/// Makes the names in a directory durable. Succeeds on file systems that can't, such as some network shares.
+[[nodiscard]] FileError SyncDirectory(const std::string& path);
+/// Creates, writes and syncs a new file. `mode` overrides the umask; without it, only the owner has access.
+[[nodiscard]] FileError CreateFile(const std::string& path, std::string_view content,
+                                   std::optional<mode_t> mode);
+/// Replaces `path` atomically and durably: creates `temporary`, renames it unless `approve` returns false,
+/// and syncs the directory. After an error in that last step, the file has been replaced. Deletes nothing.
+[[nodiscard]] FileError ReplaceFile(const std::string& path, const std::string& temporary,
+                                    std::string_view content, std::optional<mode_t> mode = {},
+                                    const std::function<bool()>& approve = {});
+
+}  // namespace cairn::system

@@ -1,0 +1,68 @@
+#include "base/system/worker.h"
+
+#include <system_error>
+#include <utility>
+
+#include "base/common/check.h"
+
+namespace cairn::system {
+
+Worker::~Worker() {
+  if (!started()) {
+    return;
+  }
+  {
+    const std::lock_guard lock(mutex_);
+    stops_ = true;
+  }
+  changed_.notify_all();
+  thread_.join();
+}
+
+bool Worker::Start() {
+  try {
+    Post([] {});
+  } catch (const std::system_error&) {
+    return false;
+  }
+  return true;
+}
+
+void Worker::Post(std::function<void()> job) {
+  CAIRN_CHECK(job != nullptr, "a job is callable");
+  const std::lock_guard lock(mutex_);
+  if (!started()) {
+    thread_ = std::thread([this] { Run(); });
+  }
+  jobs_.push_back(std::move(job));
+  changed_.notify_all();
+}
+
+void Worker::Await() {
+  std::unique_lock lock(mutex_);
+  changed_.wait(lock, [this] { return jobs_.empty(); });
+}
+
+bool Worker::IsBusy() const {
+  const std::lock_guard lock(mutex_);
+  return !jobs_.empty();
+}
+
+void Worker::Run() {
+  std::unique_lock lock(mutex_);
+  for (;;) {
+    changed_.wait(lock, [this] { return stops_ || !jobs_.empty(); });
+    if (stops_) {
+      return;
+    }
+    std::function<void()> job = std::exchange(jobs_.front(), nullptr);
+    lock.unlock();
+    job();
+    job = nullptr;  // Destroying its captures may be slow, so the lock is not held.
+    lock.lock();
+    jobs_.pop_front();
+    changed_.notify_all();
+  }
+}
+
+}  // namespace cairn::system

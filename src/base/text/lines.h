@@ -1,0 +1,75 @@
+#pragma once
+// The one reader of text that people type and save: commands, the cluster file, key files, proofs.
+// It takes UTF-8 and UTF-16, with or without a byte order mark, and lines that end with LF or CR LF
+// (with CR in a text without any LF). The last line needs no end. Other bytes stay as they are,
+// also if they are no UTF-8. Values that are given as files are bytes, and do not pass here.
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/common/status.h"
+
+namespace cairn::text {
+
+/// Bytes of a line: room for the largest value with an escape for each byte.
+inline constexpr std::size_t kMaxLineBytes = std::size_t{8} << 20;
+
+struct Line {
+  std::string_view text;   ///< Without its end.
+  std::size_t number = 0;  ///< From 1; 0 for a line that was typed at a prompt.
+};
+
+/// Takes bytes in pieces of any size, and holds no more than a piece and a line.
+class LineReader {
+ public:
+  LineReader() = default;
+  /// Of a text that is there as a whole.
+  explicit LineReader(std::string_view bytes);
+
+  /// Replaces kMaxLineBytes. Requires: whole MiB.
+  void SetLimit(std::size_t line_bytes) { limit_ = line_bytes; }
+
+  /// An empty piece is the end of the input.
+  void Add(std::string_view piece);
+  /// Valid until the next Add. Nothing if another piece is needed, or if ended().
+  std::optional<Line> Next();
+
+  /// After Next has returned nothing: no line will follow.
+  [[nodiscard]] bool ended() const { return at_end_ || !error_.ok(); }
+  /// Usage if the lines have ended at one that is too long or can't be decoded.
+  [[nodiscard]] const Status& error() const { return error_; }
+
+ private:
+  enum class Encoding { kUnknown, kBytes, kUtf16Little, kUtf16Big };
+
+  void Detect();
+  void DecodeUtf16();
+
+  Encoding encoding_ = Encoding::kUnknown;
+  std::size_t limit_ = kMaxLineBytes;
+  std::string raw_;  // not yet decoded
+  std::string text_;
+  std::size_t begin_ = 0;     // of the next line in text_
+  std::size_t searched_ = 0;  // no line ends between begin_ and this place
+  std::size_t number_ = 0;
+  bool at_end_ = false;
+  bool has_lf_ = false;
+  std::string flaw_;  // why the bytes behind text_ can't be decoded
+  Status error_;
+};
+
+/// Without spaces, tabs and ends of lines around it.
+[[nodiscard]] std::string_view Trim(std::string_view text);
+/// The first character that is no space is #.
+[[nodiscard]] bool IsComment(std::string_view line);
+
+/// The lines, each with LF at its end.
+[[nodiscard]] Result<std::string> PlainText(std::string_view bytes);
+/// The same without spaces around each line, and without empty lines before the first and behind
+/// the last: for forms that have neither, such as proofs. Such a form comes out unchanged, so
+/// signatures are checked on the result, and nothing but the result may be shown or kept.
+[[nodiscard]] Result<std::string> BareText(std::string_view bytes);
+
+}  // namespace cairn::text

@@ -1,0 +1,105 @@
+#include "cli/load/load_client.h"
+
+#include <utility>
+
+#include "base/common/check.h"
+
+namespace cairn::load {
+namespace {
+
+// A call's id: the client's index in the low bits, above it the number of the transmission, from 1.
+constexpr unsigned kIndexBits = 16;
+
+}  // namespace
+
+LoadClient::LoadClient(std::uint32_t index, std::function<std::uint64_t()> random)
+    : index_(index), session_(std::move(random), ops::Session::Base::kByDriver) {
+  CAIRN_CHECK(index < kMaxLoadClients, "a call's id has room for the client's index");
+}
+
+void LoadClient::Begin(const LoadOperation& operation, LoadWork* work, Micros due, Micros now) {
+  CAIRN_CHECK(!busy_, "a client has one operation open at a time");
+  busy_ = true;
+  is_write_ = operation.is_write;
+  due_ = due;
+  began_ = now;
+  first_call_ = calls_ + 1;
+  transmissions_ = 0;
+  hint_ = 0;
+  pause = 0;
+  followed = false;
+  if (!is_write_) {
+    LoadWork::SetKey(operation.number, &std::get<api::Read>(read_).key);
+    return;
+  }
+  // The strings keep their memory from one put to the next.
+  Request last = write_ ? std::move(write_->request()) : Request{};
+  Request request;
+  request.op = Op::kPut;
+  request.key = std::move(last.key);
+  request.value = std::move(last.value);
+  LoadWork::SetKey(operation.number, &request.key);
+  work->SetValue(request.key, &request.value);
+  write_.emplace(&session_, std::move(request));
+  const bool numbered = write_->Number(now);
+  CAIRN_CHECK(numbered, "the only open write of a session waits for no other");
+}
+
+bool LoadClient::Transmit(client::Transport* transport, Slot decided, Micros now) {
+  ++transmissions_;
+  const std::uint64_t id = (++calls_ << kIndexBits) | index_;
+  if (!is_write_) {
+    return transport->Send(id, read_).ok();
+  }
+  write_->Stamp(decided);
+  const bool sent = transport->Send(id, write_->call()).ok();
+  if (sent) {
+    write_->Sent(now);
+  }
+  return sent;
+}
+
+void LoadClient::End() {
+  busy_ = false;
+  if (is_write_) {
+    write_->Cancel();
+  }
+}
+
+std::optional<std::uint32_t> LoadClient::IndexOf(std::uint64_t call_id) {
+  if (call_id >> kIndexBits == 0) {
+    return std::nullopt;
+  }
+  return static_cast<std::uint32_t>(call_id & (kMaxLoadClients - 1));
+}
+
+LoadClient::Verdict LoadClient::Take(const api::ClientReply& reply) {
+  const std::uint64_t call = reply.id >> kIndexBits;
+  if (!busy_ || call < first_call_ || call > calls_) {
+    return Verdict::kStray;
+  }
+  const auto* answer = std::get_if<api::Answer>(&reply.body);
+  if (answer == nullptr) {
+    outcome_ = Code::kOther;
+    return Verdict::kSettled;
+  }
+  hint_ = answer->leader;
+  if (is_write_) {
+    write_->Take(*answer);
+  }
+  if (is_write_ ? !write_->ended() : !api::Transmissions(false).Settles(*answer)) {
+    return call == calls_ ? Verdict::kAgain : Verdict::kStray;
+  }
+  outcome_ = Settle(*answer);
+  return Verdict::kSettled;
+}
+
+Code LoadClient::Settle(const api::Answer& answer) const {
+  if (answer.code == Code::kOk && !is_write_ &&
+      !LoadWork::Belongs(std::get<api::Read>(read_).key, answer.value)) {
+    return Code::kIntegrity;
+  }
+  return answer.code;
+}
+
+}  // namespace cairn::load

@@ -1,0 +1,107 @@
+#include "cli/offline/backup_chain.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+#include <variant>
+
+#include "base/text/text.h"
+#include "cli/offline/new_directories.h"
+#include "storage/history/history_store.h"
+
+namespace cairn::offline {
+namespace {
+
+std::string ClusterText(const chain::GenesisParameters& cluster) {
+  return fmt::format("the cluster {} with max_sessions = {}", text::Quote(cluster.name),
+                     cluster.max_sessions);
+}
+
+}  // namespace
+
+BackupChain::BackupChain(BackupFiles files, chain::Trusted trusted,
+                         const chain::GenesisParameters& cluster, bool may_end_unsigned)
+    : files_(std::move(files)),
+      trusted_(std::move(trusted)),
+      may_end_unsigned_(may_end_unsigned),
+      cluster_(cluster) {}
+
+Result<OldChain::Base> BackupChain::Open(const std::string& directory, const Progress& progress) {
+  const auto store = [this, directory, progress](
+                         const checkpoint::IndexPtr& index,
+                         const backup::NextPart& part) -> Result<checkpoint::FileReader> {
+    Result<Base> file = StoreCheckpoint(directory, index, [&](std::size_t number) {
+      progress(index->OffsetOf(number), index->file_bytes());
+      return part(number);
+    });
+    if (!file.ok()) {
+      return file.status();
+    }
+    base_ = std::move(file).value();
+    return base_->reader();
+  };
+  reader_.emplace(std::move(files_.sources), trusted_,
+                  backup::SeriesOptions{store, may_end_unsigned_});
+  // No kept head and no end comes before block 0.
+  const Result<backup::Item> item = reader_->Next();
+  if (!item.ok()) {
+    return item.status();
+  }
+  const BlockPtr& first = base_ == nullptr ? std::get<BlockPtr>(item.value())
+                                           : std::get<backup::Base>(item.value()).blocks.front();
+  const Result<chain::GenesisParameters> theirs = chain::ReadGenesis(*first);
+  if (!theirs.ok()) {
+    return theirs.status();
+  }
+  if (theirs->name == cluster_.name && theirs->max_sessions == cluster_.max_sessions) {
+    genesis_ = first;
+    return base_;
+  }
+  return Status::Integrity(
+      fmt::format("the backup belongs to another cluster: it holds {}, and the cluster file "
+                  "describes {}. Name the "
+                  "file of that cluster with --config. Nodes, addresses and keys in it may be new.",
+                  ClusterText(theirs.value()), ClusterText(cluster_)));
+}
+
+Result<BlockPtr> BackupChain::NextBlock() {
+  for (;;) {
+    Result<backup::Item> item = reader_->Next();
+    if (!item.ok()) {
+      return item.status();
+    }
+    if (const auto* head = std::get_if<backup::KeptHead>(&item.value())) {
+      heads_.push_back(*head);
+      continue;
+    }
+    const auto* block = std::get_if<BlockPtr>(&item.value());
+    return block == nullptr ? BlockPtr() : *block;
+  }
+}
+
+Result<std::vector<BlockPtr>> BackupChain::Next() {
+  std::vector<BlockPtr> blocks;
+  for (std::size_t bytes = 0; blocks.size() < kPieceBlocks && bytes < kPieceBytes;) {
+    Result<BlockPtr> block = NextBlock();
+    if (!block.ok()) {
+      return block.status();
+    }
+    if (block.value() == nullptr) {
+      break;
+    }
+    bytes += blocks.emplace_back(std::move(block).value())->encoded.size();
+  }
+  return blocks;
+}
+
+Status BackupChain::CopyHeads(const std::string& directory, Slot tip) const {
+  Status status;
+  for (const backup::KeptHead& head : heads_) {
+    if (status.ok() && head.size <= tip + 1) {
+      status = storage::PutHead(directory, head.size, head.note);
+    }
+  }
+  return status;
+}
+
+}  // namespace cairn::offline

@@ -1,0 +1,222 @@
+#include "cli/offline/backup_files.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <iostream>
+#include <memory>
+#include <set>
+#include <system_error>
+#include <tuple>
+#include <utility>
+
+#include "formats/backup/frame_reader.h"
+#include "storage/files/files.h"
+
+namespace cairn::offline {
+namespace {
+
+Result<std::size_t> ReadBackupBytes(int file, const std::string& name, std::span<char> buffer) {
+  for (;;) {
+    const ssize_t count = ::read(file, buffer.data(), buffer.size());
+    if (count >= 0) {
+      return static_cast<std::size_t>(count);
+    }
+    if (errno == EAGAIN) {  // Another process has made the input non-blocking.
+      pollfd input{file, POLLIN, 0};
+      (void)::poll(&input, 1, -1);
+    } else if (errno != EINTR) {
+      return storage::SystemError("read", name, errno);
+    }
+  }
+}
+
+backup::Source SourceAt(const std::string& path) {
+  if (path == "-") {
+    const std::string name = "standard input";
+    return {name,
+            [name](std::span<char> buffer) { return ReadBackupBytes(STDIN_FILENO, name, buffer); }};
+  }
+  return {path, [path, file = std::make_shared<storage::FileDescriptor>()](std::span<char> buffer) {
+            if (!file->valid()) {
+              *file = storage::FileDescriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+            }
+            return file->valid() ? ReadBackupBytes(file->get(), path, buffer)
+                                 : storage::SystemError("open", path, errno);
+          }};
+}
+
+constexpr Slot kUnknownReach = ~Slot{0};
+/// The subdirectory in which cairn-backup keeps its newest series.
+constexpr char kNewestSeries[] = "current";
+
+/// The last slot of the backup, if that can be read without using up a pipe.
+Slot ReachOfBackup(const std::string& path) {
+  std::error_code unknown;
+  if (path == "-" || !std::filesystem::is_regular_file(path, unknown)) {
+    return kUnknownReach;
+  }
+  const Result<backup::Start> start = backup::ReadFileStart(SourceAt(path));
+  return start.ok() && !start->is_archive ? start->last : kUnknownReach;
+}
+
+/// Returns the paths that a shell would list for *.cairn in `directory`.
+std::vector<std::string> GlobBackups(const std::filesystem::path& directory) {
+  std::vector<std::string> paths;
+  if (const auto names = storage::ListNames(directory); names.ok()) {
+    for (const std::string& name : names.value()) {
+      if (name.ends_with(".cairn") && !name.starts_with('.')) {
+        paths.push_back(directory / name);
+      }
+    }
+  }
+  return paths;
+}
+
+/// Appends the backups in `directory` to `paths`, ordered by their slots.
+Status AppendSeries(const std::string& directory, std::vector<std::string>* paths) {
+  std::vector<std::string> found = GlobBackups(std::filesystem::path(directory) / kNewestSeries);
+  if (found.empty()) {
+    found = GlobBackups(directory);
+  } else {
+    std::cerr << "note: reading only the newest series of " << directory << ", in " << kNewestSeries
+              << "/\n";
+  }
+  std::set<std::tuple<Slot, Slot, std::string>> series;
+  bool has_full = false;
+  for (const std::string& path : found) {
+    const Result<backup::Start> start = backup::ReadFileStart(SourceAt(path));
+    if (!start.ok()) {
+      return start.status();
+    }
+    if (start->first == 0 && std::exchange(has_full, true)) {
+      return Status::Usage(directory + " has several full backups; name the files of one series");
+    }
+    series.emplace(start->last, start->first, path);
+  }
+  for (const auto& [last, first, path] : series) {
+    paths->push_back(path);
+  }
+  return Status::Ok();
+}
+
+/// Replaces each directory by its archive files, but those whose blocks another one has.
+Result<std::vector<std::string>> WithArchiveFiles(const std::vector<std::string>& named) {
+  std::vector<std::string> paths;
+  for (auto path = named.begin(); path != named.end(); ++path) {
+    if (std::error_code unknown; *path == "-" || !std::filesystem::is_directory(*path, unknown)) {
+      paths.push_back(*path);
+      continue;
+    }
+    const Result<std::vector<ArchiveFile>> archive = ListArchive(*path);
+    if (!archive.ok()) {
+      return archive.status();
+    }
+    const Slot reach = path + 1 == named.end() ? kUnknownReach : ReachOfBackup(path[1]);
+    Slot last = 0;
+    for (const ArchiveFile& file : archive.value()) {
+      if (file.last > last && file.last <= reach) {
+        paths.push_back(file.path);
+        last = file.last;
+      }
+    }
+    const Slot end = std::ranges::max(archive.value(), {}, &ArchiveFile::last).last;
+    const auto has_the_rest = [end](const std::string& later) {
+      return ReachOfBackup(later) >= end;
+    };
+    if (end > reach && std::none_of(path + 2, named.end(), has_the_rest)) {
+      std::cerr << "note: " << *path << " reaches slot " << end << ", and " << path[1]
+                << " only slot " << reach
+                << ". The later archive files are left out; to include them, name the archive "
+                   "after the backup, with --unsigned.\n";
+    }
+  }
+  return paths;
+}
+
+}  // namespace
+
+Result<InputFile> OpenInputFile(const std::string& path, const std::string& kind,
+                                const std::string& makers) {
+  const std::string wanted = "a file that " + makers + " wrote";
+  struct stat info{};
+  if (path == "-" && ::isatty(STDIN_FILENO) == 1) {
+    return Status::Usage("standard input is a terminal; name a file, or pipe the " + kind + " in");
+  }
+  if (path == "-" ? ::fstat(STDIN_FILENO, &info) != 0
+                  : ::stat(path.c_str(), &info) != 0 || ::access(path.c_str(), R_OK) != 0) {
+    const int error = errno;
+    return Status::Usage(
+        storage::SystemError("read", path, error, "Name " + wanted + ".").message());
+  }
+  if (S_ISDIR(info.st_mode)) {
+    return Status::Usage(path + " is a directory; name " + wanted);
+  }
+  return InputFile{SourceAt(path), S_ISREG(info.st_mode)
+                                       ? std::optional(static_cast<std::uint64_t>(info.st_size))
+                                       : std::nullopt};
+}
+
+Result<std::vector<ArchiveFile>> ListArchive(const std::string& directory) {
+  const Result<std::vector<std::string>> names = storage::ListNames(directory);
+  if (!names.ok()) {
+    return Status::Usage(names.status().message());
+  }
+  std::vector<ArchiveFile> files;
+  for (const std::string& name : names.value()) {
+    if (const auto slots = backup::SlotsOfArchive(name); slots && slots->second > 0) {
+      files.push_back({slots->first, slots->second, std::filesystem::path(directory) / name});
+    }
+  }
+  if (files.empty()) {
+    return Status::Usage(directory +
+                         " is a directory without archive files; name a file that `cairn backup` "
+                         "wrote, a directory with one series of *.cairn files, or the directory of "
+                         "`cairn server --archive`");
+  }
+  std::ranges::sort(files, {},
+                    [](const ArchiveFile& file) { return std::tuple(file.first, ~file.last); });
+  return files;
+}
+
+bool HoldsBackups(const std::string& directory) {
+  return !directory.empty() &&
+         (!GlobBackups(directory).empty() || !GlobBackups(directory + "/" + kNewestSeries).empty());
+}
+
+Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths) {
+  if (std::ranges::count(paths, "-") > 1) {
+    return Status::Usage("standard input can be read only once; join the files with `cat`");
+  }
+  std::vector<std::string> named;
+  for (const std::string& path : paths) {
+    if (path == "-" || !HoldsBackups(path) || ListArchive(path).ok()) {
+      named.push_back(path);
+    } else if (Status listed = AppendSeries(path, &named); !listed.ok()) {
+      return listed;
+    }
+  }
+  const Result<std::vector<std::string>> all = WithArchiveFiles(named);
+  if (!all.ok()) {
+    return all.status();
+  }
+  BackupFiles files;
+  bool sized = true;
+  for (const std::string& path : all.value()) {
+    Result<InputFile> file = OpenInputFile(path, "backup", "`cairn backup`");
+    if (!file.ok()) {
+      return file.status();
+    }
+    sized = sized && file->bytes;
+    files.bytes = sized ? files.bytes + *file->bytes : 0;
+    files.sources.push_back(std::move(file).value().source);
+  }
+  return files;
+}
+
+}  // namespace cairn::offline

@@ -1,0 +1,136 @@
+#include "cli/offline/import_input.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <utility>
+
+#include "base/system/scratch_file.h"
+#include "base/text/packed.h"
+#include "cli/offline/backup_files.h"
+#include "cli/offline/import_lines.h"
+#include "formats/bolt/format.h"
+#include "storage/files/files.h"
+
+namespace cairn::offline {
+namespace {
+
+/// Bytes that the index of a snapshot may write between two looks at its disk.
+constexpr std::uintmax_t kSnapshotIndexMargin = std::uintmax_t{128} << 20;
+constexpr std::size_t kSnapshotCopiedAtATime = std::size_t{1} << 20;
+
+/// Returns the first bytes, or all of a shorter file. The source still gives them.
+Result<std::string> PeekAtStart(backup::Source* source, std::size_t bytes) {
+  std::string start(bytes, '\0');
+  std::size_t filled = 0;
+  for (bool goes_on = true; goes_on && filled < start.size();) {
+    const Result<std::size_t> count = source->read(std::span(start).subspan(filled));
+    if (!count.ok()) {
+      return count.status();
+    }
+    filled += count.value();
+    goes_on = count.value() > 0;
+  }
+  start.resize(filled);
+  source->read = [front = backup::SourceOf({}, start).read,
+                  rest = std::move(source->read)](std::span<char> buffer) {
+    const Result<std::size_t> count = front(buffer);
+    return count.ok() && count.value() == 0 ? rest(buffer) : count;
+  };
+  return start;
+}
+
+Result<bolt::Input> SnapshotInPlace(const std::string& path, std::uint64_t bytes) {
+  const auto file =
+      std::make_shared<storage::FileDescriptor>(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file->valid()) {
+    return storage::SystemError("open", path, errno);
+  }
+  // This is the lock of bbolt, so no etcd starts on the file meanwhile.
+  if (::flock(file->get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+    return Status::Usage(path +
+                         " is in use by a running etcd, which changes it. Import a file that "
+                         "`etcdctl snapshot save` wrote, or stop etcd first.");
+  }
+  return bolt::Input{path, bytes, [file, path](std::uint64_t offset, std::span<char> buffer) {
+                       const int error = system::ReadAt(file->get(), offset, buffer);
+                       return error == 0 ? Status::Ok() : storage::SystemError("read", path, error);
+                     }};
+}
+
+Result<bolt::Input> CopyOfSnapshot(const backup::Source& source, const ImportProgress& progress) {
+  const auto copy =
+      std::make_shared<system::ScratchFile>(system::ScratchFolder(), kSnapshotIndexMargin);
+  std::string piece(kSnapshotCopiedAtATime, '\0');
+  for (;;) {
+    const Result<std::size_t> count = source.read(piece);
+    if (!count.ok()) {
+      return count.status();
+    }
+    if (count.value() == 0) {
+      return bolt::Input{source.name, copy->bytes(),
+                         [copy](std::uint64_t offset, std::span<char> buffer) {
+                           return copy->Read(offset, buffer);
+                         }};
+    }
+    if (const Status kept = copy->Append({piece.data(), count.value()}); !kept.ok()) {
+      return NoRoomToSort(Status::Other(kept.message()));
+    }
+    progress("copying the snapshot", copy->bytes(), 0);
+  }
+}
+
+Result<ImportInput> InputOfSnapshot(bolt::Input file, const ImportProgress& progress) {
+  auto made = ScratchState::Make(0);
+  if (!made.ok()) {
+    return NoRoomToSort(made.status());
+  }
+  std::unique_ptr<ScratchState> index = std::move(made).value();
+  index->state()->SetRebuilding(true);
+  auto source = std::make_unique<ImportSnapshot>(
+      std::move(file), index->state(),
+      [scratch = index.get(), progress](std::string_view step, std::uint64_t done,
+                                        std::uint64_t all) {
+        progress(step, done, all);
+        // A state that meets a full disk ends the process.
+        return NoRoomToSort(
+            scratch->CheckRoom(done + std::min<std::uintmax_t>(done, kSnapshotIndexMargin)));
+      });
+  const SnapshotRemarks* const remarks = &source->remarks();
+  return ImportInput{std::move(index), std::move(source), remarks};
+}
+
+}  // namespace
+
+Result<ImportInput> OpenImportInput(const std::string& path, const ImportProgress& progress) {
+  if (std::error_code unknown; std::filesystem::exists(path + "/member/snap/db", unknown)) {
+    return Status::Usage(path +
+                         " is a data directory of etcd; name a file that `etcdctl snapshot save` "
+                         "wrote, or else the file member/snap/db in it");
+  }
+  const Result<InputFile> file =
+      OpenInputFile(path, "export or snapshot", "`cairn export` or `etcdctl snapshot save`");
+  if (!file.ok()) {
+    return file.status();
+  }
+  backup::Source source = file->source;
+  Result<std::string> start = PeekAtStart(&source, bolt::kSignatureBytes);
+  if (start.ok() && !start->starts_with('{')) {
+    // ImportLines recognizes a tar file only if its first read has the whole header.
+    start = PeekAtStart(&source, text::kPackedSignatureBytes);
+  }
+  if (!start.ok()) {
+    return start.status();
+  }
+  if (!bolt::BeginsLikeBolt(start.value())) {
+    return ImportInput{.source = std::make_unique<ImportLines>(source, file->bytes.value_or(0))};
+  }
+  const Result<bolt::Input> snapshot = path != "-" && file->bytes
+                                           ? SnapshotInPlace(path, *file->bytes)
+                                           : CopyOfSnapshot(source, progress);
+  return snapshot.ok() ? InputOfSnapshot(snapshot.value(), progress) : snapshot.status();
+}
+
+}  // namespace cairn::offline

@@ -1,0 +1,239 @@
+#include "cli/offline/import_lines.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <initializer_list>
+#include <string_view>
+#include <utility>
+
+#include "api/json/lease_id.h"
+#include "base/common/limits.h"
+#include "base/text/json_input.h"
+#include "base/text/mistake.h"
+#include "base/text/packed.h"
+#include "base/text/text.h"
+
+namespace cairn::offline {
+namespace {
+
+static_assert(ImportLines::kLineBytes > 6 * (kMaxKeyBytes + kMaxValueBytes) + 1024);
+
+constexpr std::size_t kImportPieceBytes = std::size_t{64} << 10;
+/// Bytes of a line outside its strings. A line that `cairn export` prints has fewer than 100.
+constexpr std::size_t kImportSyntaxBytes = 1024;
+constexpr std::uint64_t kExportFormat = 1;
+constexpr std::string_view kExportIsCut =
+    R"(the export is incomplete: it lacks its last line, {"end":COUNT}. Export or copy it again.)";
+
+/// Reads the fields of one line, and remembers the first mistake.
+class ExportFields {
+ public:
+  /// `names`: all that the line may have.
+  ExportFields(const text::Json& line, std::initializer_list<std::string_view> names)
+      : line_(line) {
+    for (auto field = line.begin(); field != line.end() && why_.empty(); ++field) {
+      if (std::ranges::find(names, field.key()) == names.end()) {
+        why_ = fmt::format("the field {} is unknown; such a line has {}", text::Quote(field.key()),
+                           text::JoinWords(names));
+      }
+    }
+  }
+
+  std::uint64_t Number(const char* name) {
+    const text::Json& field = Of(name);
+    return Holds(field.is_number_unsigned(), name,
+                 "a whole number from 0 on, without a point or quotes")
+               ? field.get<std::uint64_t>()
+               : 0;
+  }
+  std::string Bytes(const char* name) {
+    std::optional<std::string> bytes = text::BytesOf(Of(name));
+    Holds(bytes.has_value(), name, R"(text in quotes, or {"base64":"…"})");
+    return std::move(bytes).value_or("");
+  }
+  api::LeaseId Lease() {
+    const text::Json& field = Of("lease");
+    const std::optional<api::LeaseId> id =
+        field.is_string() ? json::ParseLease(field.get<std::string>()) : std::nullopt;
+    Holds(id.has_value(), "lease",
+          "up to 16 hexadecimal digits in quotes, and not 0; a key without a lease has null");
+    return id.value_or(0);
+  }
+  /// Null if the line lacks it.
+  [[nodiscard]] const text::Json& Of(const char* name) const {
+    const auto field = line_.find(name);
+    return field == line_.end() ? absent_ : *field;
+  }
+  /// Empty: there was no mistake.
+  [[nodiscard]] const std::string& why() const { return why_; }
+
+ private:
+  bool Holds(bool holds, const char* name, const char* form) {
+    if (!holds && why_.empty()) {
+      why_ = line_.contains(name) ? fmt::format("\"{}\" must be {}", name, form)
+                                  : fmt::format("the field \"{}\" is missing", name);
+    }
+    return holds;
+  }
+
+  const text::Json& line_;
+  const text::Json absent_;
+  std::string why_;
+};
+
+/// What to do with a file that begins so; empty if it may be an export.
+std::string AdviceForOtherFile(std::string_view start) {
+  if (start.starts_with("cairnbak")) {
+    return "is a backup, not an export: `cairn restore` reads it";
+  }
+  const std::string advice = text::AdviceIfPacked(start);
+  return advice.empty() ? advice : advice + ", and pipe the result into `cairn import -`";
+}
+
+}  // namespace
+
+ImportLines::ImportLines(backup::Source file, std::uint64_t bytes)
+    : file_(std::move(file)), bytes_(bytes), piece_(kImportPieceBytes, '\0') {
+  reader_.SetLimit(kLineBytes);
+}
+
+std::string ImportLines::Where() const { return "line " + std::to_string(line_.number); }
+
+Status ImportLines::Wrong(const std::string& why) const {
+  return Status::Usage(Where() + ": " + why);
+}
+
+Status ImportLines::ReadPiece() {
+  const Result<std::size_t> count = file_.read(piece_);
+  if (!count.ok()) {
+    return count.status();
+  }
+  const std::string_view piece(piece_.data(), count.value());
+  if (const std::string advice = read_bytes_ == 0 ? AdviceForOtherFile(piece) : "";
+      !advice.empty()) {
+    return Status::Usage(fmt::format("{} {}", file_.name, advice));
+  }
+  read_bytes_ += piece.size();
+  reader_.Add(piece);
+  return Status::Ok();
+}
+
+Result<bool> ImportLines::Advance() {
+  for (;;) {
+    if (const std::optional<text::Line> line = reader_.Next()) {
+      line_ = *line;
+      if (!text::Trim(line_.text).empty() && !text::IsComment(line_.text)) {
+        return true;
+      }
+    } else if (reader_.ended()) {
+      return reader_.error().ok() ? Result<bool>(false) : reader_.error();
+    } else if (Status read = ReadPiece(); !read.ok()) {
+      return read;
+    }
+  }
+}
+
+Result<text::Json> ImportLines::Parse() {
+  std::size_t wrong_at = 0;
+  Result<text::Json> parsed = text::ParseJson(line_.text, &wrong_at, kImportSyntaxBytes);
+  if (parsed.ok()) {
+    return parsed->is_object() ? std::move(parsed)
+                               : Wrong("each line of an export is one JSON object, in { }");
+  }
+  const Status mistake = Status::Usage(text::Mistake(line_, wrong_at, parsed.status().message()));
+  const Result<bool> more = Advance();
+  return more.ok() && !more.value()
+             ? text::WithClause(mistake, "the file ends here, so it may have been cut off")
+             : mistake;
+}
+
+Result<Revision> ImportLines::Begin() {
+  const Result<bool> more = Advance();
+  if (!more.ok() || !more.value()) {
+    return more.ok()
+               ? Status::Usage(file_.name + " is empty; name a file that `cairn export` wrote")
+               : more.status();
+  }
+  const std::string begins = R"(an export begins with the line {"cairn":1,"revision":R})";
+  const bool is_list_or_etcd =
+      line_.text.starts_with('[') || line_.text.starts_with(R"({"header")");
+  const Result<text::Json> line = Parse();
+  if (is_list_or_etcd || (line.ok() && line->contains("key") && !line->contains("cairn"))) {
+    return Wrong(begins +
+                 "; `cairn batch <FILE` writes the JSON of etcdctl, Consul or `cairn get` to a "
+                 "running cluster");
+  }
+  if (!line.ok() || !line->contains("cairn")) {
+    return line.ok()
+               ? Wrong(begins)
+               : text::WithClause(line.status(), begins + ", and each object stands on one line");
+  }
+  ExportFields fields(line.value(), {"cairn", "revision"});
+  if (const std::uint64_t format = fields.Number("cairn"); format > kExportFormat) {
+    return Wrong(
+        fmt::format("the export has format {}, and this program reads format {}: use a "
+                    "newer program",
+                    format, kExportFormat));
+  }
+  const Revision revision = fields.Number("revision");
+  if (!fields.why().empty() || fields.Number("cairn") != kExportFormat) {
+    return Wrong(fields.why().empty() ? begins : fields.why());
+  }
+  return revision;
+}
+
+Result<ImportSource::Item> ImportLines::Next() {
+  const Result<bool> more = Advance();
+  if (!more.ok() || !more.value()) {
+    return more.ok() ? Wrong(std::string(kExportIsCut)) : more.status();
+  }
+  const Result<text::Json> line = Parse();
+  if (!line.ok()) {
+    return line.status();
+  }
+  if (line->contains("key") || line->contains("value")) {
+    ExportFields fields(line.value(),
+                        {"key", "value", "create_revision", "mod_revision", "version", "lease"});
+    api::Entry entry{.key = fields.Bytes("key"), .value = fields.Bytes("value")};
+    entry.created = fields.Number("create_revision");
+    entry.revision = fields.Number("mod_revision");
+    entry.version = fields.Number("version");
+    entry.lease = fields.Of("lease").is_null() ? 0 : fields.Lease();
+    ++keys_;
+    return fields.why().empty() ? Result<Item>(std::move(entry)) : Wrong(fields.why());
+  }
+  if (line->contains("lease")) {
+    ExportFields fields(line.value(), {"lease", "ttl"});
+    const GivenLease lease{fields.Lease(), fields.Number("ttl")};
+    return fields.why().empty() ? Result<Item>(lease) : Wrong(fields.why());
+  }
+  if (line->contains("end")) {
+    return EndWith(line.value());
+  }
+  return Wrong(line->contains("cairn")
+                   ? "another export begins here, before the first one has ended"
+                   : R"(this line has none of the fields "key", "lease" and "end")");
+}
+
+Result<ImportSource::Item> ImportLines::EndWith(const text::Json& line) {
+  ExportFields fields(line, {"end"});
+  const std::uint64_t count = fields.Number("end");
+  if (!fields.why().empty()) {
+    return Wrong(fields.why());
+  }
+  if (count != keys_) {
+    return Wrong(fmt::format(
+        "the export counts {0} keys, and the file has {1}. If you have added or removed keys on "
+        "purpose, write {{\"end\":{1}}}.",
+        count, keys_));
+  }
+  const Result<bool> more = Advance();
+  if (!more.ok()) {
+    return more.status();
+  }
+  return more.value() ? Wrong("the file has data after its last line; an import takes one export")
+                      : Result<Item>(End{});
+}
+
+}  // namespace cairn::offline

@@ -1,0 +1,204 @@
+#include "cli/offline/new_directories.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <future>
+#include <span>
+#include <system_error>
+
+#include "cli/offline/scratch_state.h"
+#include "core/chain/closing.h"
+#include "core/chain/ed25519.h"
+#include "storage/checkpoints/new_checkpoint.h"
+#include "storage/directory/signing_seed.h"
+#include "storage/files/files.h"
+
+namespace cairn::offline {
+namespace {
+
+Status CopyState(const storage::DataDirectory& from, const storage::DataDirectory& to) {
+  Status made = storage::MakeDirectories(to.Sub("state"));
+  std::error_code error;
+  if (made.ok()) {
+    std::filesystem::copy(from.Sub("state"), to.Sub("state"), error);
+  }
+  return error ? storage::SystemError("copy the state to", to.Sub("state"), error.value()) : made;
+}
+
+Result<std::unique_ptr<storage::Ledger>> OpenLedgerOf(const storage::DataDirectory& directory,
+                                                      const BlockPtr& genesis, bool read_only) {
+  storage::Ledger::Options options;
+  options.read_only = read_only;
+  options.node = directory.identity().node;
+  options.incarnation = directory.identity().incarnation;
+  return storage::Ledger::Open(directory.path(), genesis, options);
+}
+
+}  // namespace
+
+std::string DirectoryName(NodeId node) { return "node" + std::to_string(node); }
+
+std::vector<NodeId> IdsOfNodes(const std::vector<Member>& nodes) {
+  std::vector<NodeId> ids(nodes.size());
+  std::ranges::transform(nodes, ids.begin(), &Member::id);
+  return ids;
+}
+
+Result<std::shared_ptr<storage::CheckpointFile>> StoreCheckpoint(
+    const std::string& directory, const checkpoint::IndexPtr& index,
+    const std::function<Result<std::string>(std::size_t number)>& part) {
+  const auto file = storage::NewCheckpoint::Begin(directory, index);
+  Status status = file.status();
+  for (std::size_t number = 0; status.ok() && number < index->parts(); ++number) {
+    const Result<std::string> bytes = part(number);
+    status = bytes.ok() ? file.value()->Put(number, bytes.value()) : bytes.status();
+  }
+  return status.ok() ? file.value()->Finish() : status;
+}
+
+Status NewDirectories::Make() {
+  for (const NodeId node : ids_) {
+    auto directory = storage::DataDirectory::Open(place_ + "/" + DirectoryName(node),
+                                                  genesis_->hash, parameters_.name, node);
+    if (!directory.ok()) {
+      return directory.status();
+    }
+    const Result<chain::SignerSeed> seed = storage::SigningSeedOf(directory.value());
+    if (!seed.ok()) {
+      return seed.status();
+    }
+    nodes_[node] = {directory->identity().incarnation, chain::PublicHalf(seed.value())};
+    directories_.push_back(std::move(directory).value());
+  }
+  Status status = storage::ReplaceFile(place_ + "/" + storage::kUnfinishedMark, "");
+  status = status.ok() ? OpenLedgers() : status;
+  if (!status.ok()) {
+    return status;
+  }
+  auto state = storage::State::Open(first(), {.writes_tallies = true});
+  if (!state.ok()) {
+    return state.status();
+  }
+  state_ = std::move(state).value();
+  machine_ = std::make_unique<kv::StateMachine>(state_.get(), parameters_.max_sessions);
+  state_->SetRebuilding(true);
+  return Status::Ok();
+}
+
+Status NewDirectories::SetBase(
+    const std::shared_ptr<storage::CheckpointFile>& file,
+    const std::function<void(std::uint64_t done, std::uint64_t all)>& progress) {
+  const checkpoint::IndexPtr& index = file->index();
+  // The file is copied for each node but the first, and loaded once.
+  const std::uint64_t all = index->file_bytes() * directories_.size();
+  std::uint64_t done = 0;
+  const auto count = [&](std::size_t bytes) { progress(done = std::min(all, done + bytes), all); };
+  machine_.reset();
+  Status status = base_->Set(file);
+  if (status.ok() && base_->blocks().front()->hash != genesis_->hash) {
+    status = Status::Integrity("the checkpoint at slot " + std::to_string(index->slot()) +
+                               " is of another cluster");
+  }
+  const auto part = [&](std::size_t number) {
+    count(index->LengthOf(number));
+    return file->reader().ReadPart(number);
+  };
+  for (const storage::DataDirectory& directory : std::span(directories_).subspan(1)) {
+    status = status.ok() ? StoreCheckpoint(directory.path(), index, part).status() : status;
+  }
+  status = status.ok() ? state_->LoadBase(file->reader(), count) : status;
+  status = status.ok() ? CheckStateOfBase(*state_, *base_->blocks().back()) : status;
+  if (!status.ok()) {
+    return status;
+  }
+  machine_ = std::make_unique<kv::StateMachine>(state_.get(), parameters_.max_sessions);
+  replica::LedgerWrite write = WriteOf({}, index->slot());
+  write.base = {base_->blocks().back(), index->digest(), index->version()};
+  for (const auto& ledger : ledgers_) {
+    ledger->Commit(write);
+  }
+  return Status::Ok();
+}
+
+Status NewDirectories::OpenLedgers() {
+  for (const storage::DataDirectory& directory : directories_) {
+    auto ledger = OpenLedgerOf(directory, genesis_, false);
+    if (!ledger.ok()) {
+      return ledger.status();
+    }
+    ledgers_.emplace_back(std::move(ledger).value())->SetLogging(false);
+  }
+  return Status::Ok();
+}
+
+replica::LedgerWrite NewDirectories::WriteOf(std::vector<BlockPtr> blocks, Slot tip) const {
+  // The first ballot of a new incarnation. It need not be above what old nodes have promised: none of them
+  // is among the new ones, and a wrong message may have driven their ballots to the highest round.
+  const Ballot ballot{1, nodes_.begin()->first, nodes_.begin()->second.incarnation};
+  replica::LedgerWrite write;
+  write.needed = true;
+  write.head = {ballot, ballot, tip, machine_->applied()};
+  write.blocks = std::move(blocks);
+  return write;
+}
+
+void NewDirectories::Append(const std::vector<BlockPtr>& blocks,
+                            const std::function<void()>& apply) {
+  const replica::LedgerWrite write = WriteOf(blocks, blocks.back()->slot());
+  std::future<void> others = std::async([&] {
+    for (const auto& ledger : std::span(ledgers_).subspan(1)) {
+      ledger->Commit(write);
+    }
+  });
+  ledgers_.front()->Commit(write);
+  apply();
+  others.get();
+}
+
+void NewDirectories::Close(const BlockPtr& closing) {
+  replica::LedgerWrite write = WriteOf({closing}, closing->slot());
+  write.promise = true;
+  write.head.decided = closing->slot();
+  for (const auto& ledger : ledgers_) {
+    // The log needs one head, so that a start can recognize foreign logs (mixed_files.h).
+    ledger->SetLogging(true);
+    ledger->Commit(write);
+    if (chain::SkipIn(*closing)) {
+      ledger->SetEra(closing->hash);
+    }
+  }
+  machine_->Apply(*closing);
+}
+
+Status NewDirectories::FinishLedgers() {
+  ledgers_.clear();
+  Status status;
+  for (const storage::DataDirectory& directory : directories_) {
+    status = status.ok() ? OpenLedgerOf(directory, genesis_, true).status() : status;
+    status = status.ok() ? storage::SyncFiles(directory.Sub("ledger")) : status;
+  }
+  return status;
+}
+
+Status NewDirectories::Finish(const std::function<Status(const std::string& directory)>& add) {
+  Status status = state_->Flush();
+  machine_.reset();
+  state_.reset();
+  // The check of the ledgers takes processor time, and the copies of the state wait for the disk.
+  std::future<Status> checked = std::async([this] { return FinishLedgers(); });
+  for (const storage::DataDirectory& directory : directories_) {
+    if (status.ok() && &directory != &directories_.front()) {
+      status = CopyState(directories_.front(), directory);
+    }
+    status = status.ok() ? storage::SyncFiles(directory.Sub("state")) : status;
+  }
+  const Status ledgers = checked.get();
+  status = status.ok() ? ledgers : status;
+  for (const storage::DataDirectory& directory : directories_) {
+    status = status.ok() && add ? add(directory.path()) : status;
+    status = status.ok() ? storage::SyncDirectory(directory.path()) : status;
+  }
+  return status.ok() ? storage::SyncDirectory(place_) : status;
+}
+
+}  // namespace cairn::offline

@@ -1,0 +1,146 @@
+#include "cli/offline/new_place.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/file.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <string_view>
+#include <system_error>
+
+#include "cli/offline/new_directories.h"
+#include "storage/files/files.h"
+
+namespace cairn::offline {
+namespace {
+
+// A block is written to the ledger's log and to its tables, and its values to the state. The log is deleted.
+constexpr std::uintmax_t kRoomFactor = 2;
+constexpr std::uintmax_t kRoomForRest = std::uintmax_t{16} << 20;
+/// The work folder within an existing directory, which may be a mount point and so can't be replaced.
+constexpr char kInnerPartial[] = "nodes.partial";
+static_assert(std::string_view(kInnerPartial).ends_with(storage::kUnfinishedEnding));
+
+bool IsEmptyPlace(const std::string& place) {
+  const Result<std::vector<std::string>> names = storage::ListNames(place);
+  return names.ok() && std::ranges::all_of(names.value(), [](const std::string& name) {
+           return name == "lost+found" || name == kInnerPartial;
+         });
+}
+
+/// Moves the finished directories of the nodes into `place`, and deletes `partial`.
+Status MoveNodesUp(const std::string& partial, const std::string& place) {
+  for (NodeId node = 1; node <= kMaxNodes; ++node) {
+    const std::string name = "/" + DirectoryName(node);
+    const Result<bool> made = storage::Exists(partial + name);
+    Status status = made.ok() && made.value() ? storage::MoveDurably(partial + name, place + name)
+                                              : made.status();
+    if (!status.ok()) {
+      return status;
+    }
+  }
+  return storage::DeleteTree(partial);
+}
+
+/// Makes the place and locks it. Usage if another process works there.
+Result<storage::FileDescriptor> TakePartial(const std::string& partial) {
+  if (Status made = storage::MakeDirectories(partial); !made.ok()) {
+    return made;
+  }
+  storage::FileDescriptor folder(::open(partial.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!folder.valid()) {
+    return storage::SystemError("open", partial, errno, "Name another directory with --out.");
+  }
+  if (::flock(folder.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+    return Status::Usage("another command is creating directories in " + partial +
+                         ". Wait for it, or name another directory with --out.");
+  }
+  return folder;
+}
+
+/// Removes what an earlier attempt left. Usage if anything there can't come from one.
+Status ClearPartial(const std::string& partial) {
+  const Result<std::vector<std::string>> names = storage::ListNames(partial);
+  if (!names.ok()) {
+    return names.status();
+  }
+  // The mark is written before any ledger.
+  const bool is_marked = std::ranges::find(names.value(), storage::kUnfinishedMark) != names->end();
+  for (const std::string& name : names.value()) {
+    bool ours = name == kStagedBase || name == storage::kUnfinishedMark ||
+                name == storage::TemporaryName(storage::kUnfinishedMark);
+    for (NodeId node = 1; node <= kMaxNodes; ++node) {
+      ours = ours || name == DirectoryName(node);
+    }
+    const auto ledger = storage::ListNames(fmt::format("{}/{}/ledger", partial, name));
+    if (!ours || (!is_marked && ledger.ok() && !ledger->empty())) {
+      return Status::Usage(fmt::format(
+          "{0}/{1} is in the way: the new directories are created in {0} first. Move it "
+          "away, or name another directory with --out.",
+          partial, name));
+    }
+  }
+  Status status;
+  for (const std::string& name : names.value()) {  // The mark sorts last, so it goes last.
+    status = status.ok() ? storage::DeleteTree(fmt::format("{}/{}", partial, name)) : status;
+  }
+  return status;
+}
+
+}  // namespace
+
+Status CheckFree(const std::string& out) {
+  const std::string place = storage::AbsolutePath(out);
+  const Result<bool> taken = storage::Exists(place);
+  return taken.ok() && taken.value() && !IsEmptyPlace(place)
+             ? Status::Usage(place +
+                             " already exists and is not an empty directory. Move it away, or name "
+                             "another directory with --out.")
+             : taken.status();
+}
+
+Status CheckRoom(std::uintmax_t bytes, std::size_t nodes, const std::string& partial) {
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(partial, error);
+  if (error) {
+    return storage::SystemError("get the free space of", partial, error.value());
+  }
+  const std::uintmax_t needed = nodes * (bytes * kRoomFactor + kRoomForRest);
+  return space.available >= needed
+             ? Status::Ok()
+             : Status::Other(fmt::format("there is not enough space for the directories of {} "
+                                         "nodes in {}: they may take {} MiB "
+                                         "while they are written, and {} MiB are free. Name "
+                                         "another directory with --out.",
+                                         nodes, partial, needed >> 20, space.available >> 20));
+}
+
+Status MakePlace(const std::string& out, const FillPlace& fill) {
+  const std::string place = storage::AbsolutePath(out);
+  const bool exists = IsEmptyPlace(place);
+  const std::string partial =
+      exists ? place + "/" + kInnerPartial : place + storage::kUnfinishedEnding;
+  Status status = CheckFree(place);
+  const Result<storage::FileDescriptor> lock = status.ok() ? TakePartial(partial) : status;
+  status = lock.ok() ? ClearPartial(partial) : lock.status();
+  if (!status.ok()) {
+    return status;
+  }
+  status = fill(place, partial);
+  status = status.ok() ? CheckFree(place) : status;
+  if (status.ok()) {
+    status = exists ? MoveNodesUp(partial, place) : storage::MoveDurably(partial, place);
+  }
+  if (!status.ok()) {
+    const Status removed = storage::DeleteTree(partial);
+    return removed.ok() ? status
+                        : Status(status.code(), status.message() + " " + removed.message());
+  }
+  // Under the new name the mark means nothing, so it does no harm if it stays.
+  (void)storage::DeleteDurably(place + "/" + storage::kUnfinishedMark);
+  return Status::Ok();
+}
+
+}  // namespace cairn::offline

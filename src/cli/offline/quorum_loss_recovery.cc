@@ -1,0 +1,330 @@
+#include "cli/offline/quorum_loss_recovery.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <istream>
+#include <ostream>
+#include <utility>
+
+#include "base/common/roster.h"
+#include "base/common/status.h"
+#include "base/system/clock.h"
+#include "base/text/json.h"
+#include "base/text/lines.h"
+#include "base/text/text.h"
+#include "cli/offline/new_cluster.h"
+#include "cli/offline/new_cluster_words.h"
+#include "cli/offline/new_directories.h"
+#include "cli/offline/survivor_chain.h"
+#include "cli/offline/survivors.h"
+#include "config/members_file.h"
+#include "core/chain/closing.h"
+#include "storage/directory/identity.h"
+#include "storage/files/files.h"
+
+namespace cairn::offline {
+namespace {
+
+constexpr int kMostNames = 1000;
+
+constexpr char kWarning[] =
+    "What may be lost: anything that only the missing nodes had accepted. Writes that were\n"
+    "acknowledged after {} last heard from the others (its last block is of {})\n"
+    "may be lost, and their number is unknown. Name the directory of every other node that\n"
+    "can still be read, too: the most complete one is used.\n"
+    "\n"
+    "What must never be done afterwards: start a node on one of the old directories, even on a\n"
+    "lost one that turns up again. The new nodes refuse it, but a majority of such nodes is\n"
+    "a second cluster under the same name.\n";
+
+std::string SurvivorText(const Survivor& survivor) {
+  const storage::HeadRecord& record = survivor.ledger->record();
+  const replica::LedgerHead& head = record.head;
+  std::string text = fmt::format(
+      "{}\n"
+      "  node           {}, incarnation {}\n"
+      "  last block     slot {}, of {}\n"
+      "                 {}\n"
+      "  accepted in    ballot {} (promised: {})\n",
+      survivor.name(), survivor.node(),
+      record.node == 0 ? "unknown" : FormatIncarnation(record.incarnation), head.tip,
+      text::TimeText(survivor.time), record.tip_hash.Hex(), head.accepted.ToString(),
+      head.promised.ToString());
+  if (survivor.base() > 0) {
+    text += fmt::format("  pruned         below slot {}\n", survivor.base());
+  }
+  const Slot undecided = head.tip - survivor.decided;
+  text += fmt::format("  decided        up to slot {}", survivor.decided);
+  if (undecided > 0) {
+    text += fmt::format("; the {} above may be, and {} kept, as decided",
+                        undecided == 1 ? "block" : fmt::format("{} blocks", undecided),
+                        undecided == 1 ? "is" : "are");
+  }
+  text += "\n";
+  for (const std::string& torn : survivor.torn) {
+    text += "  torn           " + torn + "\n";
+  }
+  if (!survivor.flaw.empty()) {
+    text += "  not whole      " + survivor.flaw + "\n";
+  }
+  for (const storage::ReadableChain::Gap& gap : survivor.ledger->gaps()) {
+    text += fmt::format("  lost           slots {}..{}\n", gap.first, gap.last);
+  }
+  return text;
+}
+
+/// The highest slot of which it is known that a survivor had it, and has lost it or gives it up.
+Slot HighestLost(const Survivors& survivors) {
+  Slot highest = 0;
+  for (const Survivor& survivor : survivors.all) {
+    highest =
+        std::max(highest, survivor.remembered > survivor.head().tip ? survivor.remembered : 0);
+  }
+  return highest;
+}
+
+/// The nodes of the new cluster.
+Result<std::vector<Member>> NodesToRecover(const RecoverCommand& command,
+                                           const Survivors& survivors, const Members& members) {
+  if (command.config.empty()) {
+    return members.all;
+  }
+  const Result<std::string> path = config::FindClusterFile(command.config);
+  const Result<config::Cluster> file =
+      path.ok() ? config::LoadCluster(path.value()) : path.status();
+  if (!file.ok()) {
+    return file.status();
+  }
+  if (file->name != survivors.parameters.name) {
+    return Status::Usage(fmt::format(
+        "{} describes the cluster {}, and the directories belong to {}. Name the file of that "
+        "cluster; its nodes, addresses and keys may be new.",
+        file->path, text::Quote(file->name), text::Quote(survivors.parameters.name)));
+  }
+  return config::TableEntriesOf(file.value());
+}
+
+/// Everything that the operator must know before deciding. `nodes`: of the new cluster.
+std::string Situation(const Survivors& survivors, std::size_t chosen, const Members& members,
+                      const std::vector<Member>& nodes) {
+  const chain::GenesisParameters& cluster = survivors.parameters;
+  std::string text =
+      fmt::format("cluster {} of {} (genesis {})\n\n", text::Quote(cluster.name),
+                  text::NodesText(IdsOfNodes(members.all)), survivors.genesis->hash.Hex());
+  for (const Survivor& survivor : survivors.all) {
+    text += SurvivorText(survivor);
+  }
+  const Survivor& best = survivors.all[chosen];
+  if (survivors.all.size() > 1) {
+    text += fmt::format(
+        "\nchosen: {}: it holds all that the others know as decided, and of those that do it "
+        "has the greatest (accepted ballot, last block), or continues that one\n",
+        best.name());
+  }
+  const Slot lost = HighestLost(survivors);
+  if (lost > best.head().tip) {
+    text += fmt::format(
+        "\nMISSING: slots {}..{}. A head, a guard or a state here remembers them, but the new "
+        "chain "
+        "will not have them. Writes in them may have been acknowledged.\n",
+        best.head().tip + 1, lost);
+  }
+  const auto whole =
+      static_cast<std::size_t>(std::ranges::count_if(survivors.all, [&](const Survivor& each) {
+        const Incarnation life = each.directory->identity().incarnation;
+        const Member* const member = members.Find(each.node());
+        return each.flaw.empty() && each.head().tip > 0 && member != nullptr && member->votes() &&
+               members.RemovalOf(each.node(), life) == nullptr;
+      }));
+  const std::size_t voters = members.CountVoters();
+  // Nodes would wait for ever for a block that none of them has.
+  if (whole >= QuorumOf(voters) && lost <= best.head().tip) {
+    text += fmt::format(
+        "\nSTOP: directories of {} of {} nodes are here. If {} of them were never wiped or "
+        "replaced, "
+        "start these nodes instead: a majority recovers by itself, and loses nothing.\n",
+        whole, voters, QuorumOf(voters));
+  }
+  if (IdsOfNodes(nodes) != IdsOfNodes(members.all)) {
+    text += "\nThe new cluster has other members: " + text::NodesText(IdsOfNodes(nodes)) + ".\n";
+  }
+  return text + "\n" +
+         fmt::format(kWarning, fmt::format("node {}", best.node()), text::TimeText(best.time));
+}
+
+Status CheckName(const RecoverCommand& command, const std::string& name, std::istream& in,
+                 std::ostream& err) {
+  std::string typed = command.cluster_name.value_or("");
+  if (!command.cluster_name) {
+    err << "\nType the name of the cluster to continue; anything else cancels: " << std::flush;
+    std::array<char, 1024> line{};  // more than any name
+    in.getline(line.data(), line.size());
+    text::LineReader reader(line.data());
+    typed = reader.Next().value_or(text::Line{}).text;
+    if (!in.good()) {
+      err << "\n";  // The answer ended without a newline.
+    }
+  }
+  return typed == name
+             ? Status::Ok()
+             : Status::Usage(text::Quote(typed) +
+                             " is not the name of the cluster; "
+                             "nothing was changed. To continue, type the name or pass it with "
+                             "--cluster-name.");
+}
+
+/// True if the path exists or can't be checked. Only the commands that are shown depend on it:
+/// whoever runs them sees what is in the way.
+bool Stands(const std::string& path) {
+  const Result<bool> exists = storage::Exists(path);
+  return !exists.ok() || exists.value();
+}
+
+std::string FreeName(const std::string& path) {
+  std::string name = path + ".before-recovery";
+  for (int number = 2; number < kMostNames && Stands(name); ++number) {
+    name = fmt::format("{}.before-recovery-{}", path, number);
+  }
+  return name;
+}
+
+/// The node's data directory, if it lies beside the survivor's and has the name that `cairn server`
+/// uses; otherwise a placeholder.
+std::string PlaceOf(NodeId node, const Survivor& survivor) {
+  const std::filesystem::path path(survivor.path());
+  const bool usual = path.filename() == fmt::format("node{}", survivor.node());
+  return usual ? (path.parent_path() / fmt::format("node{}", node)).string()
+               : fmt::format("DATA-OF-NODE-{}", node);
+}
+
+/// The commands that replace the node's old directory by its new one.
+std::vector<std::string> CommandsFor(const NewDirectory& directory, const Survivor& survivor) {
+  const std::string place = PlaceOf(directory.node, survivor);
+  std::vector<std::string> commands;
+  if (place.front() != '/' || Stands(place)) {
+    commands.push_back("mv -T " + ShellWord(place) + " " + ShellWord(FreeName(place)));
+  }
+  commands.push_back("mv -T " + ShellWord(directory.path) + " " + ShellWord(place));
+  return commands;
+}
+
+std::string MadeText(const NewCluster& made, const Survivor& survivor) {
+  const std::filesystem::path first(made.directories.front().path);
+  std::string text = fmt::format(
+      "made in {}: a directory for each node, with the chain of node {} up to slot {} and, at slot "
+      "{}, the block that names the new incarnations\n\n"
+      "Move them into place while no node is running (if a node is on another machine, copy its "
+      "complete directory there):\n\n",
+      first.parent_path().string(), survivor.node(), made.decision->slot() - 1,
+      made.decision->slot());
+  for (const NewDirectory& directory : made.directories) {
+    for (const std::string& line : CommandsFor(directory, survivor)) {
+      text += "  " + line + "\n";
+    }
+  }
+  return text +
+         fmt::format(
+             "\nThen start the nodes. `cairn chain --from {0} --to {0}` shows the "
+             "decision.\n\n",
+             made.decision->slot()) +
+         ConsequencesText(made);
+}
+
+text::Json MadeJson(const NewCluster& made, const Survivors& survivors, const Survivor& survivor) {
+  text::Json json;
+  json["ok"] = true;
+  json["cluster"] = survivors.parameters.name;
+  json["survivor"] = survivor.path();
+  json["ledger"] = survivor.ledger->path();
+  json["node"] = survivor.node();
+  json["decided"] = survivor.decided;
+  json["missing"] = nullptr;
+  if (const Slot lost = HighestLost(survivors); lost > survivor.head().tip) {
+    json["missing"] = {{"first", survivor.head().tip + 1}, {"last", lost}};
+  }
+  json.update(NewClusterJson(made));
+  for (std::size_t i = 0; i < made.directories.size(); ++i) {
+    json["nodes"][i]["commands"] = CommandsFor(made.directories[i], survivor);
+  }
+  return json;
+}
+
+int Refuse(const RecoverCommand& command, const Status& status, std::ostream& out,
+           std::ostream& err) {
+  if (command.json) {
+    text::Json json;
+    json["ok"] = false;
+    json["error"] = std::string(CodeName(status.code()));
+    json["message"] = status.message();
+    out << json.dump(-1, ' ', false, text::Json::error_handler_t::replace) << std::endl;
+  } else {
+    err << "cairn: " << status.message() << std::endl;
+  }
+  return ExitCode(status.code());
+}
+
+}  // namespace
+
+int RunRecover(const RecoverCommand& command, std::istream& in, std::ostream& out,
+               std::ostream& err) {
+  const Result<Survivors> survivors = OpenSurvivors(command.directories, command.up_to);
+  if (!survivors.ok()) {
+    return Refuse(command, survivors.status(), out, err);
+  }
+  const Result<std::size_t> chosen = ChooseSurvivor(survivors->all);
+  if (!chosen.ok()) {
+    return Refuse(command, chosen.status(), out, err);
+  }
+  const Survivor& survivor = survivors->all[chosen.value()];
+  const std::filesystem::path first(survivors->all.front().path());
+  const std::string place =
+      command.out.empty() ? (first.parent_path() / "recovered").string() : command.out;
+  SurvivorChain old(survivors.value(), chosen.value());
+  Status may = CheckFree(place);
+  may = may.ok() ? old.CheckFormed() : may;
+  may = may.ok() ? chain::CheckClock(system::WallNow(), survivor.head().tip, survivor.time) : may;
+  if (!may.ok()) {
+    return Refuse(command, may, out, err);
+  }
+  const Members members = old.ReadMembers();
+  const Result<std::vector<Member>> nodes = NodesToRecover(command, survivors.value(), members);
+  if (!nodes.ok()) {
+    return Refuse(command, nodes.status(), out, err);
+  }
+  err << Situation(survivors.value(), chosen.value(), members, nodes.value()) << std::flush;
+  const std::string& name = survivors->parameters.name;
+  if (const Status typed = CheckName(command, name, in, err); !typed.ok()) {
+    return Refuse(command, typed, out, err);
+  }
+  Micros said = system::MonotonicNow();
+  const auto progress = [&](Slot done, std::uintmax_t /*bytes*/) {
+    if (const Micros now = system::MonotonicNow(); now - said > 1'000'000) {
+      said = now;
+      err << fmt::format("{} of {} blocks are copied\n", done, survivor.head().tip) << std::flush;
+    }
+  };
+  const auto base_progress = [&](std::uint64_t done, std::uint64_t all) {
+    if (const Micros now = system::MonotonicNow(); now - said > 1'000'000) {
+      said = now;
+      err << fmt::format("{}% of the checkpoint is copied\n", 100 * done / all) << std::flush;
+    }
+  };
+  const Result<NewCluster> made = Rebuild(
+      &old, {place, nodes.value(), {}, system::WallNow, progress, base_progress, command.bump});
+  if (!made.ok()) {
+    return Refuse(command, made.status(), out, err);
+  }
+  if (command.json) {
+    out << MadeJson(made.value(), survivors.value(), survivor)
+               .dump(-1, ' ', false, text::Json::error_handler_t::replace)
+        << std::endl;
+  } else {
+    out << MadeText(made.value(), survivor) << std::flush;
+  }
+  return 0;
+}
+
+}  // namespace cairn::offline

@@ -1,0 +1,99 @@
+#include "cli/offline/scratch_state.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <utility>
+#include <vector>
+
+#include "base/system/scratch_file.h"
+#include "core/kv/state_machine.h"
+
+namespace cairn::offline {
+namespace {
+
+constexpr std::string_view kScratchName = "cairn-verify-";
+constexpr std::string_view kRandomPart = "XXXXXX";
+
+/// Not valid unless the path is a folder of this user that no process has locked.
+storage::FileDescriptor LockFolder(const std::string& path) {
+  storage::FileDescriptor folder(
+      ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  struct stat info{};
+  const bool locked = folder.valid() && ::fstat(folder.get(), &info) == 0 &&
+                      info.st_uid == ::geteuid() && ::flock(folder.get(), LOCK_EX | LOCK_NB) == 0;
+  return locked ? std::move(folder) : storage::FileDescriptor();
+}
+
+void RemoveLeftovers(const std::string& parent) {
+  const auto names = storage::ListNames(parent);
+  for (const std::string& name : names.ok() ? names.value() : std::vector<std::string>()) {
+    if (!name.starts_with(kScratchName) ||
+        name.size() != kScratchName.size() + kRandomPart.size()) {
+      continue;
+    }
+    // A folder is locked before it gets its table.
+    const std::string path = parent + "/" + name;
+    if (const auto used = storage::Exists(path + "/replay");
+        used.ok() && used.value() && LockFolder(path).valid()) {
+      (void)storage::DeleteTree(path);
+    }
+  }
+}
+
+}  // namespace
+
+Status CheckStateOfBase(const kv::Table& table, const Block& last) {
+  const Status known = kv::CheckFormat(table);
+  const Result<kv::Position> position = known.ok() ? kv::PositionOf(table) : known;
+  return !position.ok() || (position->applied == last.slot() && position->hash == last.hash)
+             ? position.status()
+             : Status::Integrity("the checkpoint at slot " + std::to_string(last.slot()) +
+                                 " has the state of another block");
+}
+
+ScratchState::ScratchState(std::string path) : path_(std::move(path)), lock_(LockFolder(path_)) {}
+
+ScratchState::~ScratchState() {
+  state_.reset();
+  (void)storage::DeleteTree(path_);
+}
+
+Status ScratchState::CheckRoom(std::uintmax_t bytes) const {
+  std::error_code unknown;
+  const std::uintmax_t free = std::filesystem::space(path_, unknown).available;
+  return free >= bytes
+             ? Status::Ok()
+             : Status::Other(fmt::format("it may take {} MiB, and {} has {} MiB free", bytes >> 20,
+                                         path_.substr(0, path_.rfind('/')), free >> 20));
+}
+
+Result<std::unique_ptr<ScratchState>> ScratchState::Make(std::uintmax_t bytes,
+                                                         storage::State::Options options) {
+  const std::string parent = system::ScratchFolder();
+  RemoveLeftovers(parent);
+  std::string path = fmt::format("{}/{}{}", parent, kScratchName, kRandomPart);
+  if (::mkdtemp(path.data()) == nullptr) {
+    return Status::Other("can't create a directory in " + parent + ": " +
+                         storage::ErrnoText(errno));
+  }
+  std::unique_ptr<ScratchState> scratch(new ScratchState(path));
+  if (Status room = scratch->CheckRoom(bytes); !room.ok()) {
+    return room;
+  }
+  options.name = "replay";
+  auto state = storage::State::Open(path, options);
+  if (!state.ok()) {
+    return state.status();
+  }
+  scratch->state_ = std::move(state).value();
+  return scratch;
+}
+
+}  // namespace cairn::offline

@@ -1,0 +1,244 @@
+#include "cli/offline/survivor_chain.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <map>
+#include <optional>
+#include <tuple>
+#include <utility>
+
+#include "cli/offline/new_directories.h"
+#include "core/checkpoint/contents.h"
+#include "core/kv/state_machine.h"
+#include "storage/checkpoints/checkpoint_folder.h"
+#include "storage/files/files.h"
+#include "storage/history/history_store.h"
+
+namespace cairn::offline {
+namespace {
+
+/// Deletes the signed heads that cover blocks above `tip`: those are no part of the new chain.
+Status DropHeadsAbove(const std::string& directory, Slot tip) {
+  const std::string heads = directory + "/history/heads";
+  const Result<std::vector<std::string>> names = storage::ListFiles(heads, "");
+  Status status = names.status();
+  for (std::size_t i = 0; status.ok() && i < names->size(); ++i) {
+    if (std::strtoull(names->at(i).c_str(), nullptr, 10) > tip + 1) {
+      status = storage::DeleteDurably(heads + "/" + names->at(i));
+    }
+  }
+  return status;
+}
+
+/// The block of the survivor's base, and the members after it. Nothing if the file is damaged there.
+std::optional<std::pair<BlockPtr, Members>> MembersAtBase(const Survivor& owner) {
+  const auto file = storage::CheckpointFile::Open(owner.path(), owner.base(),
+                                                  owner.ledger->record().lifecycle.digest);
+  const Result<BlockPtr> block =
+      file.ok() ? checkpoint::ReadBlock(file.value()->reader(), owner.base()) : file.status();
+  if (!block.ok()) {
+    return std::nullopt;
+  }
+  kv::MemoryTable rows;
+  for (const char* key : {"c", "n"}) {  // core/kv/state_machine.h
+    const Result<std::string> row = checkpoint::ReadTableRow(file.value()->reader(), key);
+    if (row.ok()) {
+      rows.Put(key, row.value());
+    } else if (row.status().code() != Code::kNotFound) {
+      return std::nullopt;
+    }
+  }
+  const std::optional<Members> members = kv::MembersIn(rows);
+  return members ? std::optional(std::pair(block.value(), *members)) : std::nullopt;
+}
+
+}  // namespace
+
+Members SurvivorChain::ReadMembers() const {
+  // It begins at the highest block of the chain for which a state or a base has the members.
+  BlockPtr block = survivors_.genesis;
+  Members members = Founders(survivors_.parameters.nodes);
+  for (const Survivor& survivor : survivors_.all) {
+    const std::optional<MembersAtBlock>& state = survivor.by_state;
+    if (state && state->slot > block->slot() && state->slot <= chosen_.head().tip) {
+      const Result<BlockPtr> its = chosen_.ledger->Read(state->slot);
+      if (its.ok() && its.value() != nullptr && its.value()->hash == state->hash) {
+        block = its.value();
+        members = state->members;
+      }
+    }
+    if (survivor.base() > block->slot() && HasBaseOf(survivor)) {
+      std::tie(block, members) = MembersAtBase(survivor).value_or(std::pair(block, members));
+    }
+  }
+  while (block->slot() < chosen_.head().tip) {
+    const Result<BlockPtr> next = Above(*block);
+    if (!next.ok()) {
+      break;
+    }
+    block = next.value();
+    members = MembersAfter(std::move(members), *block);
+  }
+  return members.all.empty() ? Founders(survivors_.parameters.nodes) : members;
+}
+
+Status SurvivorChain::CheckFormed() const {
+  if (chosen_.head().tip > 0) {
+    return Status::Ok();
+  }
+  if (chosen_.base() > 0) {
+    return Status::Usage(fmt::format(
+        "the blocks below slot {} in {} are pruned, and no later block is usable. Name a "
+        "later slot with --up-to, name other directories, or restore a backup.",
+        chosen_.base(), chosen_.ledger->path()));
+  }
+  const bool member = std::ranges::any_of(survivors_.all, [](const Survivor& each) {
+    return each.directory->identity().formed || each.remembered > 1;
+  });
+  return Status::Usage(
+      "the chain in " + chosen_.ledger->path() + " has only the genesis block" +
+      (member ? ", though its cluster has formed. Keep all directories as they are, and name one "
+                "that has blocks, or a backup."
+              : ". If the cluster has ever served, name a directory that it had then, or a backup. "
+                "If it has not formed yet, there is nothing to recover: start all of its nodes."));
+}
+
+std::uintmax_t SurvivorChain::bytes() const {
+  return storage::BytesOfFiles(chosen_.ledger->path()) +
+         storage::BytesOfFiles(storage::CheckpointFolder(chosen_.path()));
+}
+
+Slot SurvivorChain::DoubtedUpTo(Slot tip) const {
+  // The chosen chain holds all that any survivor knows as decided.
+  const Slot decided = std::ranges::max_element(survivors_.all, {}, &Survivor::decided)->decided;
+  return tip - std::min(tip, decided);
+}
+
+bool SurvivorChain::HasBaseOf(const Survivor& owner) const {
+  const Slot slot = owner.base();
+  if (slot == 0 || slot > chosen_.head().tip) {
+    return false;
+  }
+  const Result<BlockPtr> mine = chosen_.ledger->Read(slot);
+  const Result<BlockPtr> its = owner.ledger->Read(slot);
+  return !mine.ok() || !its.ok() || mine.value() == nullptr || its.value() == nullptr ||
+         chosen_.ledger->InDoubt(slot) || mine.value()->hash == its.value()->hash;
+}
+
+Result<OldChain::Base> SurvivorChain::CopyBaseOf(const Survivor& owner,
+                                                 const std::string& directory,
+                                                 const Progress& progress) const {
+  std::vector<Base> files;
+  Status problem;
+  for (const Survivor& survivor : survivors_.all) {
+    const Result<Base> file = storage::CheckpointFile::Open(
+        survivor.path(), owner.base(), owner.ledger->record().lifecycle.digest);
+    if (file.ok()) {
+      files.push_back(file.value());
+    } else if (file.status().code() == Code::kOther) {
+      return file.status();
+    } else if (&survivor == &owner) {
+      problem = file.status();
+    }
+  }
+  if (files.empty()) {
+    return Status::Integrity(problem.message());
+  }
+  const checkpoint::IndexPtr& index = files.front()->index();
+  return StoreCheckpoint(directory, index, [&](std::size_t number) {
+    progress(index->OffsetOf(number), index->file_bytes());
+    Result<std::string> part = files.front()->reader().ReadPart(number);
+    for (auto file = files.begin() + 1; !part.ok() && file != files.end(); ++file) {
+      part = (*file)->reader().ReadPart(number);
+    }
+    return part;
+  });
+}
+
+Result<OldChain::Base> SurvivorChain::Open(const std::string& directory, const Progress& progress) {
+  std::map<Slot, const Survivor*, std::greater<>> owners;
+  for (const Survivor& survivor : survivors_.all) {
+    if (HasBaseOf(survivor)) {
+      owners.try_emplace(survivor.base(), &survivor);
+    }
+  }
+  Status problem;
+  for (const auto& [slot, owner] : owners) {
+    Result<Base> file = CopyBaseOf(*owner, directory, progress);
+    const Result<BlockPtr> block =
+        file.ok() ? checkpoint::ReadBlock(file.value()->reader(), slot) : file.status();
+    if (block.ok()) {
+      last_ = block.value();
+      return file;
+    }
+    if (file.ok() || file.status().code() != Code::kIntegrity) {
+      return block.status();
+    }
+    problem = Status::Integrity(fmt::format(
+        "the checkpoint of slot {} in {} replaces the pruned blocks, and none of these directories "
+        "has all of it: {} Add the directory of another node, or restore a backup.",
+        slot, owner->path(), file.status().message()));
+  }
+  const auto is_unpruned = [](const Survivor& each) {
+    return each.base() == 0 && each.head().tip > 0;
+  };
+  return problem.ok() || std::ranges::any_of(survivors_.all, is_unpruned) ? Result<Base>(Base())
+                                                                          : problem;
+}
+
+Result<std::vector<BlockPtr>> SurvivorChain::Next() {
+  if (Status formed = CheckFormed(); !formed.ok()) {
+    return formed;
+  }
+  std::vector<BlockPtr> blocks;
+  for (std::size_t bytes = 0;
+       last_->slot() < chosen_.head().tip && blocks.size() < kPieceBlocks && bytes < kPieceBytes;) {
+    Result<BlockPtr> block = Above(*last_);
+    if (!block.ok()) {
+      return block.status();
+    }
+    last_ = blocks.emplace_back(std::move(block).value());
+    bytes += last_->encoded.size();
+  }
+  return blocks;
+}
+
+/// The block that stands on that one. Where the chosen survivor is in doubt, those that are certain
+/// of the slot come first.
+Result<BlockPtr> SurvivorChain::Above(const Block& below) const {
+  const Slot slot = below.slot() + 1;
+  std::vector<const Survivor*> sources = {&chosen_};
+  if (chosen_.ledger->InDoubt(slot) || slot < chosen_.base()) {
+    for (const Survivor& other : survivors_.all) {
+      const bool certain = slot <= other.decided && !other.ledger->InDoubt(slot);
+      sources.insert(certain ? sources.begin() : sources.end(), &other);
+    }
+  }
+  for (const Survivor* source : sources) {
+    Result<BlockPtr> block = source->ledger->Read(slot);
+    if (!block.ok() ||
+        (block.value() != nullptr && chain::VerifyLink(below, *block.value()).ok())) {
+      return block;
+    }
+  }
+  return Status::Integrity(fmt::format(
+      "the block of slot {} in {} is lost or damaged. Add the directory of another node that has "
+      "the lost blocks.{}",
+      slot, chosen_.ledger->path(),
+      slot == 1 ? std::string()
+                : fmt::format(" If there is none, --up-to {} discards all writes from that "
+                              "block to slot {}.",
+                              slot - 1, chosen_.head().tip)));
+}
+
+Status SurvivorChain::CopyHeads(const std::string& directory, Slot tip) const {
+  Status status;
+  for (const Survivor& survivor : survivors_.all) {
+    status = status.ok() ? storage::CopyHeads(survivor.path(), directory) : status;
+  }
+  return status.ok() ? DropHeadsAbove(directory, tip) : status;
+}
+
+}  // namespace cairn::offline

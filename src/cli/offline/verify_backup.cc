@@ -1,0 +1,132 @@
+#include "cli/offline/verify_backup.h"
+
+#include <algorithm>
+#include <functional>
+#include <iostream>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "base/system/progress.h"
+#include "base/text/text.h"
+#include "cli/offline/backup_files.h"
+#include "cli/offline/new_directories.h"
+#include "cli/offline/scratch_state.h"
+#include "core/chain/block_format.h"
+#include "core/checkpoint/contents.h"
+#include "core/kv/state_machine.h"
+
+namespace cairn::offline {
+namespace {
+
+/// Files up to this size are replayed in memory.
+constexpr std::uint64_t kSmallBackupBytes = std::uint64_t{4} << 20;
+
+/// Null: the replay takes place in memory. `bytes`: of the files; 0: not known.
+std::unique_ptr<ScratchState> ScratchForBackup(std::uint64_t bytes) {
+  if (bytes != 0 && bytes <= kSmallBackupBytes) {
+    return nullptr;
+  }
+  auto scratch = ScratchState::Make(bytes);
+  if (!scratch.ok()) {
+    std::cerr << "note: the backup is replayed in memory, not on a disk: "
+              << scratch.status().message() << ". Name another directory with TMPDIR.\n";
+    return nullptr;
+  }
+  scratch.value()->state()->SetRebuilding(true);
+  return std::move(scratch).value();
+}
+
+/// The table into which a series is replayed, and the place of its base.
+class BackupReplay {
+ public:
+  BackupReplay(std::uint64_t bytes, system::Progress* progress)
+      : scratch_(ScratchForBackup(bytes)), progress_(progress) {}
+
+  [[nodiscard]] Revision revision() const { return machine_->revision(); }
+
+  Result<checkpoint::FileReader> Store(const checkpoint::IndexPtr& index,
+                                       const backup::NextPart& part) {
+    if (scratch_ == nullptr) {
+      return backup::StoreInMemory(index, part);
+    }
+    const auto file = StoreCheckpoint(scratch_->path(), index, [&](std::size_t number) {
+      progress_->Show(number, index->parts(), [] { return "verifying the checkpoint"; });
+      return part(number);
+    });
+    const Status status = file.ok() ? base_.Set(file.value()) : file.status();
+    return status.ok() ? Result<checkpoint::FileReader>(file.value()->reader()) : status;
+  }
+
+  Status Load(const backup::Base& base) {
+    auto show = [&, done = std::uint64_t{0}](std::size_t bytes) mutable {
+      const std::uint64_t all = base.file.index()->file_bytes();
+      progress_->Show(done = std::min(all, done + bytes), all,
+                      [] { return "loading the checkpoint"; });
+    };
+    Status status = scratch_ ? scratch_->state()->LoadBase(base.file, show)
+                             : checkpoint::LoadTable(base.file, &memory_);
+    status = status.ok() ? CheckStateOfBase(*table(), *base.blocks.back()) : status;
+    if (status.ok()) {
+      Apply(*base.blocks.front());
+    }
+    return status;
+  }
+
+  /// Block 0 comes first, also above a base.
+  void Apply(const Block& block) {
+    if (machine_) {
+      machine_->Apply(block);
+    } else {
+      machine_.emplace(table(), chain::ReadGenesis(block)->max_sessions);
+    }
+  }
+
+ private:
+  kv::Table* table() { return scratch_ ? static_cast<kv::Table*>(scratch_->state()) : &memory_; }
+
+  storage::BaseFile base_;
+  std::unique_ptr<ScratchState> scratch_;
+  system::Progress* progress_;
+  kv::MemoryTable memory_;
+  std::optional<kv::StateMachine> machine_;
+};
+
+}  // namespace
+
+Result<BackupVerdict> VerifyBackup(const std::vector<std::string>& paths,
+                                   const chain::Trusted& trusted, bool may_end_unsigned) {
+  Result<BackupFiles> files = OpenBackupFiles(paths);
+  if (!files.ok()) {
+    return files.status();
+  }
+  system::Progress progress(system::Progress::Terminal());
+  const std::uint64_t bytes = files->bytes;
+  BackupReplay replay(bytes, &progress);
+  // A copy of a source would keep its file open.
+  backup::SeriesReader reader(std::move(files).value().sources, trusted,
+                              {std::bind_front(&BackupReplay::Store, &replay), may_end_unsigned});
+  const backup::Summary& read = reader.summary();
+  for (;;) {
+    const Result<backup::Item> item = reader.Next();
+    if (!item.ok()) {
+      return item.status();
+    }
+    if (std::holds_alternative<backup::End>(item.value())) {
+      return BackupVerdict{read, replay.revision()};
+    }
+    if (const auto* block = std::get_if<BlockPtr>(&item.value())) {
+      replay.Apply(**block);
+    } else if (const auto* base = std::get_if<backup::Base>(&item.value())) {
+      if (Status loaded = replay.Load(*base); !loaded.ok()) {
+        return loaded;
+      }
+    }
+    progress.Show(read.bytes, bytes, [&read] {
+      return "verified up to slot " + text::CountText(read.last->slot()) + ", " +
+             text::SizeText(read.bytes);
+    });
+  }
+}
+
+}  // namespace cairn::offline

@@ -1,0 +1,169 @@
+#include "cli/offline/verify_state.h"
+
+#include <fmt/format.h>
+
+#include <functional>
+#include <utility>
+
+#include "base/common/coding.h"
+#include "base/common/members.h"
+#include "base/text/text.h"
+#include "core/kv/record.h"
+#include "core/kv/store.h"
+#include "storage/state/placed_values.h"
+
+namespace cairn::offline {
+namespace {
+
+constexpr char kNext[] =
+    "Move the directory away and start the node, which rebuilds it from the chain.";
+
+/// Visits the keys at which two tables differ. The second table may have placed records.
+void VisitDifferences(const kv::Table& one, const kv::Table& two,
+                      const std::function<void(const std::string& key)>& visit) {
+  std::uint64_t common = 0;
+  one.Scan("", "", [&](std::string_view key, std::string_view value) {
+    const std::optional<std::string> other = two.Get(key);
+    common += other ? 1 : 0;
+    if (other != value &&
+        !(other && key.starts_with(kv::kEntryPrefix) && storage::IsPlacedFormOf(*other, value))) {
+      visit(std::string(key));
+    }
+    return true;
+  });
+  std::uint64_t all = 0;
+  const auto count = [&all](std::string_view /*key*/, std::string_view /*value*/) {
+    ++all;
+    return true;
+  };
+  const auto look = [&](std::string_view key, std::string_view /*value*/) {
+    if (!one.Get(key)) {
+      visit(std::string(key));
+    }
+    return true;
+  };
+  two.Scan("", "", count);
+  if (all != common) {
+    two.Scan("", "", look);
+  }
+}
+
+/// The slot in the record of a key's entry.
+std::optional<Slot> SlotOf(const std::optional<std::string>& record) {
+  std::string_view value;
+  return record ? std::optional(kv::DecodeRecord(*record, &value).slot) : std::nullopt;
+}
+
+/// The number at `offset` in the record; nothing if the record is too short.
+std::optional<Slot> NumberAt(const std::optional<std::string>& record, std::size_t offset) {
+  if (!record || record->size() < offset + sizeof(Slot)) {
+    return std::nullopt;
+  }
+  return Reader(std::string_view(*record).substr(offset)).U64();
+}
+
+}  // namespace
+
+bool IsOfOlderFormat(const kv::Table& stored) {
+  constexpr char kOldestThatIsRead = 4;
+  const std::string position = stored.Get("a").value_or("");
+  return !position.empty() && position.front() >= 1 && position.front() < kOldestThatIsRead;
+}
+
+StateReplay::StateReplay(const kv::Table* stored, kv::Table* table, std::uint64_t max_sessions)
+    : stored_(stored),
+      stands_(kv::PositionOf(*stored).value()),
+      table_(table),
+      replayed_(table, max_sessions),
+      base_(replayed_.applied()) {}
+
+void StateReplay::Apply(const Block& block) {
+  if (block.slot() <= base_ || block.slot() > stands_.applied) {
+    return;
+  }
+  replayed_.Apply(block);
+  if (NamesMembers(block)) {
+    roster_slot_ = block.slot();
+  }
+}
+
+StateReplay::Entry StateReplay::Describe(const std::string& key) const {
+  constexpr std::size_t kSlotOfSession = 1 + sizeof(Author) + 8;
+  const std::optional<std::string> record = table_->Get(key);
+  switch (key.empty() ? '\0' : key.front()) {
+    case 'a':
+      return {"the applied position", stands_.applied};
+    case 'c':
+    case 'd':
+    case 'n':
+      return {"the membership table", roster_slot_};
+    case 'e':
+      if (key.size() >= 1 + sizeof(Slot)) {
+        const Slot slot = ParseOrderedU64(std::string_view(key).substr(1, sizeof(Slot)));
+        return {"the effects of block " + std::to_string(slot), slot};
+      }
+      break;
+    case 'h':
+      return {"the horizon of sessions", NumberAt(record, 0)};
+    case 'i':
+      return {"the list of keys that sign heads", NumberAt(record, 1)};
+    case 'k':
+      return {"the entry of key " + text::Quote(std::string_view(key).substr(1)), SlotOf(record)};
+    case 's':
+      if (key.size() == 1 + sizeof(ClientId)) {
+        return {"the session of client " +
+                    text::ClientText(ParseOrderedU64(std::string_view(key).substr(1))),
+                NumberAt(record, kSlotOfSession)};
+      }
+      break;
+    default:
+      break;
+  }
+  return {"a record " + text::Quote(key) + " that no state has", std::nullopt};
+}
+
+std::optional<StateReplay::Difference> StateReplay::Compare(const std::string& path) const {
+  if (replayed_.applied() != stands_.applied) {
+    std::string text = fmt::format(
+        "the state in {} has applied slot {}, beyond the chain, which ends at slot {}. {}", path,
+        stands_.applied, replayed_.applied(), kNext);
+    return Difference{stands_.applied, Status::Integrity(std::move(text))};
+  }
+  const bool stands_right =
+      stands_.hash == replayed_.applied_hash() && stands_.revision == replayed_.revision();
+  // Finds the entry that was written at the lowest slot. Entries that the chain never wrote come
+  // last.
+  std::uint64_t count = 0;
+  std::string first;
+  Entry entry;
+  VisitDifferences(*table_, *stored_, [&](const std::string& key) {
+    if (key == "a" && stands_right) {
+      return;  // It may name an older format.
+    }
+    Entry found = Describe(key);
+    if (base_ > 0 && key.starts_with('e') && found.slot && *found.slot <= base_) {
+      return;  // The node has not swept it yet.
+    }
+    constexpr Slot kNever = ~Slot{0};
+    if (count++ == 0 || std::pair(found.slot.value_or(kNever), key) <
+                            std::pair(entry.slot.value_or(kNever), first)) {
+      first = key;
+      entry = std::move(found);
+    }
+  });
+  if (count == 0) {
+    return std::nullopt;
+  }
+  const std::string how = !stored_->Get(first)  ? "is missing"
+                          : !table_->Get(first) ? "was never written by the chain"
+                                                : "is different";
+  std::string text = fmt::format(
+      "the state in {} differs from the replay of the chain up to slot {} in {}: {}{} {}. {}", path,
+      stands_.applied, count == 1 ? "one entry" : fmt::format("{} entries, the first one", count),
+      entry.what,
+      entry.slot ? fmt::format(", last written at slot {},", *entry.slot) : std::string(), how,
+      kNext);
+  return Difference{entry.slot, Status::Integrity(std::move(text))};
+}
+
+}  // namespace cairn::offline

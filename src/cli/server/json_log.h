@@ -1,0 +1,38 @@
+#pragma once
+// Log lines as JSON, one object a line.
+
+#include <spdlog/formatter.h>
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+
+#include "base/common/types.h"
+
+namespace cairn::cli {
+
+/// What the node knows at the moment.
+struct LogState {
+  std::atomic<std::uint64_t> round = 0;  ///< Of the ballot; 0: none.
+  std::atomic<NodeId> ballot_node = 0;
+  std::atomic<Slot> slot = 0;  ///< The newest decided one.
+  std::atomic<NodeId> leader = 0;
+};
+
+/// Fields: time level node message ballot slot leader peer; those that are not known are left out.
+class JsonFormatter final : public spdlog::formatter {
+ public:
+  /// `state` is not owned.
+  JsonFormatter(NodeId node, const LogState* state) : node_(node), state_(state) {}
+
+  void format(const spdlog::details::log_msg& message, spdlog::memory_buf_t& to) override;
+  [[nodiscard]] std::unique_ptr<spdlog::formatter> clone() const override {
+    return std::make_unique<JsonFormatter>(node_, state_);
+  }
+
+ private:
+  NodeId node_;
+  const LogState* state_;
+};
+
+}  // namespace cairn::cli

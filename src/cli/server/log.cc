@@ -1,0 +1,215 @@
+#include "cli/server/log.h"
+
+#include <fcntl.h>
+#include <spdlog/details/log_msg_buffer.h>
+#include <spdlog/sinks/ansicolor_sink.h>
+#include <spdlog/spdlog.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <chrono>
+#include <cstring>
+#include <filesystem>
+#include <list>
+#include <memory>
+#include <mutex>
+#include <utility>
+
+#include "cli/render/colours.h"
+#include "cli/server/emphasis.h"
+#include "cli/server/json_log.h"
+#include "cli/server/patient_writer.h"
+
+namespace cairn::cli {
+namespace {
+
+constexpr const char* kPattern = "%Y-%m-%dT%H:%M:%S.%eZ %n %^%l%$ %v";
+
+std::atomic<terminal::LineEditor*> beside = nullptr;
+
+LogState state;
+
+std::mutex drawn_mutex;
+std::string drawn;
+
+// Lines. They tell the page how a node came back.
+constexpr std::size_t kMostRecent = 200;
+std::mutex recent_mutex;
+std::list<door::LogLine> recent;
+
+void Remember(const spdlog::details::log_msg& message) {
+  using std::chrono::duration_cast;
+  const auto time = duration_cast<std::chrono::microseconds>(message.time.time_since_epoch());
+  const auto level = spdlog::level::to_string_view(message.level);
+  const std::lock_guard<std::mutex> lock(recent_mutex);
+  recent.push_back({.number = recent.empty() ? 1 : recent.back().number + 1,
+                    .time = static_cast<Micros>(time.count()),
+                    .level = {level.data(), level.size()},
+                    .text = {message.payload.data(), message.payload.size()}});
+  if (recent.size() > kMostRecent) {
+    recent.pop_front();
+  }
+}
+
+using StandardError = spdlog::sinks::ansicolor_stderr_sink<spdlog::details::console_mutex>;
+
+class Sink : public StandardError {
+ public:
+  Sink(NodeId id, bool is_json)
+      : StandardError(spdlog::color_mode::automatic), emphasizes_(!is_json && should_color()) {
+    set_color(spdlog::level::trace, ColourOf(id));
+    struct stat file{};
+    if (::fstat(STDERR_FILENO, &file) != 0 || !S_ISREG(file.st_mode)) {
+      patient_ = new PatientWriter;  // lives until the process ends, as its thread does
+    }
+  }
+
+  void log(const spdlog::details::log_msg& message) override {
+    if (message.level != spdlog::level::trace) {
+      Remember(message);
+    }
+    if (patient_ == nullptr) {
+      Write(message);
+      return;
+    }
+    const auto write = [this, kept = spdlog::details::log_msg_buffer(message)](std::uint64_t lost) {
+      if (lost > 0) {
+        const std::string words =
+            std::to_string(lost) + " lines are missing here: the log was not read fast enough";
+        Write({kept.logger_name, spdlog::level::warn, words});
+      }
+      Write(kept);
+    };
+    patient_->Write(write, message.level != spdlog::level::trace);
+  }
+
+ private:
+  void Write(const spdlog::details::log_msg& message) {
+    spdlog::details::log_msg shown = message;
+    const std::string_view text(message.payload.data(), message.payload.size());
+    std::string styled(emphasizes_ && message.level == spdlog::level::info ? EmphasisOf(text) : "");
+    if (!styled.empty()) {
+      shown.payload = styled.append(text).append(kNoColour);
+    }
+    const auto write = [&] { StandardError::log(shown); };
+    if (terminal::LineEditor* editor = beside.load()) {
+      editor->Beside(write);
+      if (message.level != spdlog::level::trace) {
+        const std::lock_guard<std::mutex> lock(drawn_mutex);
+        drawn.assign(message.payload.data(), message.payload.size());
+      }
+    } else {
+      write();
+    }
+  }
+
+  const bool emphasizes_;
+  PatientWriter* patient_ = nullptr;  // null: the log is a file, which never blocks
+};
+
+/// The path of a descriptor's file; empty if it is not a file, or if the file has no path any more.
+std::string PathOf(int fd) {
+  struct stat file{};
+  if (::fstat(fd, &file) != 0 || !S_ISREG(file.st_mode) || file.st_nlink == 0) {
+    return {};
+  }
+  std::error_code error;
+  const auto path = std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(fd), error);
+  return error ? std::string() : path.string();
+}
+
+/// Redirects the descriptor to the end of the file at `path`, which is created if necessary. False,
+/// with errno set, if that fails.
+bool OpenAgain(int fd, const std::string& path) {
+  struct stat before{};
+  const mode_t mode = ::fstat(fd, &before) == 0 ? before.st_mode & 0777 : 0644;
+  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, mode);
+  if (file < 0) {
+    return false;
+  }
+  const bool done = ::dup2(file, fd) >= 0;
+  const int error = errno;
+  ::close(file);
+  errno = error;
+  return done;
+}
+
+}  // namespace
+
+void BeginLog(NodeId id, const LogStyle& style) {
+  auto logger = std::make_shared<spdlog::logger>("node " + std::to_string(id),
+                                                 std::make_shared<Sink>(id, style.json));
+  if (style.json) {
+    logger->set_formatter(std::make_unique<JsonFormatter>(id, &state));
+  } else {
+    logger->set_pattern(kPattern, spdlog::pattern_time_type::utc);
+  }
+  logger->set_level(spdlog::level::from_str(style.level));
+  spdlog::set_default_logger(std::move(logger));
+}
+
+void NoteState(const api::ReplicaStatus& status) {
+  state.round = status.ballot.round;
+  state.ballot_node = status.ballot.node;
+  state.slot = status.decided;
+  state.leader = status.leader;
+}
+
+void LogTrace(const api::TraceEvent& event) {
+  using Clock = std::chrono::system_clock;
+  const Clock::time_point at{std::chrono::microseconds(event.time)};
+  spdlog::default_logger_raw()->log(at, spdlog::source_loc{}, spdlog::level::trace,
+                                    api::Describe(event));
+}
+
+void DrawLogBeside(terminal::LineEditor* editor) {
+  // If only the console is on the terminal, the log does not draw there.
+  if (editor->interactive() && ::isatty(STDERR_FILENO) == 1) {
+    beside = editor;
+  }
+}
+
+std::string TakeDrawn() {
+  const std::lock_guard<std::mutex> lock(drawn_mutex);
+  return std::exchange(drawn, {});
+}
+
+std::vector<door::LogLine> RecentLog(std::uint64_t after) {
+  const std::lock_guard<std::mutex> lock(recent_mutex);
+  const auto first = std::ranges::upper_bound(recent, after, {}, &door::LogLine::number);
+  return {first, recent.end()};
+}
+
+LogFiles::LogFiles()
+    : files_{{{STDOUT_FILENO, PathOf(STDOUT_FILENO)}, {STDERR_FILENO, PathOf(STDERR_FILENO)}}} {}
+
+void LogFiles::Reopen() const {
+  if (std::ranges::all_of(files_, [](const File& file) { return file.path.empty(); })) {
+    spdlog::info(
+        "SIGHUP: the log is not a file that can be reopened; this node keeps running (SIGTERM "
+        "stops it)");
+    return;
+  }
+  for (const File& file : files_) {
+    if (file.path.empty()) {
+      continue;
+    }
+    const bool log = file.fd == STDERR_FILENO;
+    if (log) {
+      spdlog::info("SIGHUP: reopening the log, which continues in {}", file.path);
+    }
+    if (!OpenAgain(file.fd, file.path)) {
+      spdlog::error(
+          "SIGHUP: could not reopen {}: {}. The old file stays open. Check that this user may "
+          "write there",
+          file.path, std::strerror(errno));
+    } else if (log) {
+      spdlog::info("SIGHUP: the log was reopened; earlier lines are in the previous file");
+    }
+  }
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,458 @@
+#include "cli/server/server.h"
+
+#include <poll.h>
+#include <spdlog/spdlog.h>
+#include <sys/eventfd.h>
+#include <sys/signalfd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <array>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <iostream>
+#include <thread>
+#include <utility>
+
+#include "base/common/check.h"
+#include "base/system/clock.h"
+#include "base/system/signal_name.h"
+#include "base/text/text.h"
+#include "cli/server/console_channel.h"
+#include "cli/server/log.h"
+#include "cli/server/server_console.h"
+#include "cli/server/service_manager.h"
+#include "cli/terminal/line_editor.h"
+#include "config/cluster.h"
+#include "config/host.h"
+#include "config/listen.h"
+#include "config/members_file.h"
+#include "config/own_key.h"
+#include "net/wire/endpoint.h"
+#include "net/wire/tcp.h"
+#include "node/checkpoints/archive.h"
+#include "node/connections.h"
+#include "node/node.h"
+#include "node/start/restart.h"
+#include "node/start/start_up.h"
+
+namespace cairn::cli {
+namespace {
+
+int Complain(const Status& status) {
+  std::cerr << "cairn: " << status.message() << std::endl;
+  return ExitCode(status.code());
+}
+
+/// Makes signals readable from a descriptor, and blocks them in all threads that start later. So no
+/// signal, except those of a crash, ends a server without a line in its log.
+class Signals {
+ public:
+  Signals() {
+    sigset_t set;
+    sigemptyset(&set);
+    for (const int number : {SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGUSR1, SIGUSR2, SIGALRM, SIGVTALRM,
+                             SIGPROF, SIGIO, SIGPWR, SIGSTKFLT, SIGXCPU}) {
+      sigaddset(&set, number);
+    }
+    for (int number = SIGRTMIN; number <= SIGRTMAX; ++number) {
+      sigaddset(&set, number);
+    }
+    pthread_sigmask(SIG_BLOCK, &set, nullptr);
+    terminal::BlockRedrawSignals();
+    std::signal(SIGPIPE, SIG_IGN);
+    fd_ = ::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
+  }
+
+  /// Readable while a signal is pending.
+  [[nodiscard]] int fd() const { return fd_; }
+  /// Handles the pending signals. True if the server must stop.
+  [[nodiscard]] bool TakeStop() {
+    signalfd_siginfo info{};
+    while (::read(fd_, &info, sizeof info) == sizeof info) {
+      const auto number = static_cast<int>(info.ssi_signo);
+      const std::string who = info.ssi_pid == 0 ? std::string("the kernel or a terminal")
+                                                : fmt::format("process {}", info.ssi_pid);
+      const std::string name = system::SignalName(number).value_or("");
+      if (number == SIGTERM || number == SIGINT) {
+        spdlog::info("{} came from {}", name, who);
+        return true;
+      }
+      if (number == SIGHUP) {
+        files_.Reopen();
+        reload_ = true;
+        continue;
+      }
+      spdlog::warn(
+          "signal {}{} came from {} and is ignored: this node keeps running (SIGTERM stops it; "
+          "SIGHUP reloads keys and clients, and reopens the log)",
+          number, name.empty() ? "" : fmt::format(" ({})", name), who);
+    }
+    return false;
+  }
+  /// Whether the cluster file must be read again, by a signal since the last call.
+  [[nodiscard]] bool TakeReload() { return std::exchange(reload_, false); }
+
+ private:
+  int fd_;
+  bool reload_ = false;
+  LogFiles files_;
+};
+
+/// Shows a progress bar on a terminal if the work takes longer than a second. Without a terminal, it logs
+/// a line every five seconds.
+class ProgressBar {
+ public:
+  void Show(Slot done, Slot all) {
+    const Micros now = system::MonotonicNow();
+    if (::isatty(STDERR_FILENO) == 0) {
+      if (now - logged_ >= 5 * kSecond) {
+        logged_ = now;
+        spdlog::info("verifying the chain: {} of {} blocks", done, all);
+      }
+      return;
+    }
+    if (now - began_ < 1'000'000 || now - shown_ < 100'000) {
+      return;
+    }
+    shown_ = now;
+    const auto width = static_cast<int>(40 * done / all);
+    std::fprintf(stderr, "\rverifying the chain [%.*s%*s] %llu of %llu blocks", width,
+                 "########################################", 40 - width, "",
+                 static_cast<unsigned long long>(done), static_cast<unsigned long long>(all));
+  }
+  ~ProgressBar() {
+    if (shown_ != 0) {
+      std::fprintf(stderr, "\n");
+    }
+  }
+
+ private:
+  Micros began_ = system::MonotonicNow();
+  Micros shown_ = 0;
+  Micros logged_ = began_;
+};
+
+/// Starts the console's thread. It may block on its terminal for ever, so nothing waits for its
+/// end.
+void StartConsole(ConsoleChannel* channel, NodeId id) {
+  // Lives until the process ends, because the log is drawn together with it.
+  auto* const editor =
+      new terminal::LineEditor("server " + std::to_string(id) + "> ", Console::CommandNames());
+  DrawLogBeside(editor);
+  std::thread([channel, id, editor] {
+    while (const auto line = editor->Next()) {
+      Page page = channel->Ask(*line);
+      std::cout << page.text << std::flush;
+      while (page.more) {
+        page = channel->Next();
+        std::cout << page.text << std::flush;
+      }
+    }
+    if (editor->error().code() == Code::kUsage) {
+      std::cout << "the console is closed: " << editor->error().message() << std::endl;
+    }
+    if (editor->interactive()) {
+      std::cout << "\nGoodbye: the console is closed, and node " << id
+                << " keeps serving (Ctrl-C stops it).\n"
+                << std::flush;
+    }
+  }).detach();
+}
+
+/// Answers the console's question, if there is one. True if it was the command to leave.
+bool AnswerConsole(ConsoleChannel* channel, Console* console) {
+  const auto question = channel->Take();
+  if (!question) {
+    return false;
+  }
+  (void)TakeDrawn();
+  Page page = question->next ? console->NextPage() : console->Execute(question->line);
+  if (page.text == TakeDrawn() + "\n") {
+    page.text.clear();  // The log has just printed this on the same terminal.
+  }
+  const bool leave = page.leave;
+  if (!leave) {
+    channel->Answer(std::move(page));
+  }
+  return leave;
+}
+
+/// Handles signals while a node starts, even if the start is blocked. A start may end at any
+/// instruction, as by kill -9, without loss of data. It also feeds the watchdog: a start may salvage
+/// a ledger or wait for other nodes, and no limit on that time would be right.
+class SignalsDuringStart {
+ public:
+  SignalsDuringStart(Signals& signals, ServiceManager* manager) : over_(::eventfd(0, EFD_CLOEXEC)) {
+    CAIRN_CHECK(over_ >= 0, "a start has descriptors to spare");
+    thread_ = std::thread([this, &signals, manager] {
+      std::array<pollfd, 2> items = {{{signals.fd(), POLLIN, 0}, {over_, POLLIN, 0}}};
+      while (::poll(items.data(), items.size(), manager->patience_ms()) < 0 ||
+             items[1].revents == 0) {
+        manager->Alive();
+        if (signals.TakeStop()) {
+          spdlog::info("stops cleanly, before its start-up finished");
+          ::_exit(0);
+        }
+      }
+    });
+  }
+  ~SignalsDuringStart() {
+    CAIRN_CHECK(::eventfd_write(over_, 1) == 0, "the event is open");
+    thread_.join();
+    ::close(over_);
+  }
+  SignalsDuringStart(const SignalsDuringStart&) = delete;
+  SignalsDuringStart& operator=(const SignalsDuringStart&) = delete;
+
+ private:
+  int over_;
+  std::thread thread_;
+};
+
+/// Where `cairn dev` serves the page, if it has started this process.
+std::uint16_t DevPort() {
+  const char* const port = std::getenv(kDevPort);
+  return port == nullptr ? 0 : static_cast<std::uint16_t>(std::strtoul(port, nullptr, 10));
+}
+
+std::string DevListen() {
+  const char* const address = std::getenv(kDevListen);
+  return address == nullptr || DevPort() == 0 ? "" : address;
+}
+
+/// The cluster file, with the key and the address that the command gives its node.
+Result<config::Cluster> ClusterToServe(const ServerCommand& command) {
+  const auto file = config::FindClusterFile(command.config);
+  if (!file.ok()) {
+    return file.status();
+  }
+  auto cluster = config::LoadCluster(file.value());
+  if (!cluster.ok()) {
+    return cluster.status();
+  }
+  if (cluster->Find(command.id) == nullptr) {
+    std::vector<NodeId> known;
+    for (const config::NodeAddress& node : cluster->nodes) {
+      known.push_back(node.id);
+    }
+    return Status::Usage("there is no node " + std::to_string(command.id) + " in " + cluster->path +
+                         ": choose one of its nodes, " + text::JoinWords(known, "or") +
+                         ", or name another file with --config");
+  }
+  cluster = config::WithNodeKey(std::move(cluster).value(), command.id, command.key);
+  if (!cluster.ok()) {
+    return cluster.status();
+  }
+  if (Status safe = config::CheckListen(cluster.value(), command.id, command.listen); !safe.ok()) {
+    return safe;
+  }
+  config::Cluster placed = std::move(cluster).value();
+  placed.listen = command.listen;
+  return placed;
+}
+
+/// Restarts a node that waits to join when its cluster file has changed in a way that matters for joining.
+class JoinFileWatch {
+ public:
+  /// None of the arguments is owned.
+  JoinFileWatch(const ServerCommand& command, const config::Cluster& cluster)
+      : command_(command), used_(TextOf(cluster)), last_(used_) {}
+
+  void Poll() {
+    const Result<config::Cluster> file = ClusterToServe(command_);
+    const std::string text = file.ok() ? TextOf(file.value()) : file.status().message();
+    // A file that is being written may be incomplete, so two reads must agree.
+    const bool is_stable = std::exchange(last_, text) == text;
+    if (!is_stable || text == used_) {
+      return;
+    }
+    if (file.ok()) {
+      start::RestartAfterProgress("the cluster file " + file->path + " has changed");
+    }
+    if (std::exchange(logged_, text) != text) {
+      spdlog::warn("keeps the cluster file as it was at the start: {}", text);
+    }
+  }
+
+ private:
+  static std::string TextOf(const config::Cluster& file) {
+    return config::FormatCluster(file, {.all = config::TableEntriesOf(file)}, file.cluster_key);
+  }
+
+  const ServerCommand& command_;
+  const std::string used_;
+  std::string last_;
+  std::string logged_;
+};
+
+Result<node::DurableState> StartUpAloud(const ServerCommand& command,
+                                        const config::Cluster& cluster, Signals& signals,
+                                        ServiceManager* manager) {
+  const SignalsDuringStart obeyed(signals, manager);
+  const std::string directory =
+      command.data.empty() ? config::DefaultDataDirectory(cluster, command.id) : command.data;
+  ProgressBar bar;
+  JoinFileWatch watch(command, cluster);
+  return start::StartUp(
+      directory, cluster, command.id,
+      {[](const std::string& line) { spdlog::warn(line); },
+       [&bar](Slot done, Slot all) { bar.Show(done, all); },
+       [](const std::string& why) { start::RestartNow(why); },
+       [](const std::string& line) { spdlog::info(line); },
+       [manager](const std::string& line) { manager->Waiting(line); }, [&watch] { watch.Poll(); }});
+}
+
+/// Who can change the cluster file can let anybody in.
+void WarnOfWriters(const config::Cluster& cluster) {
+  struct stat info{};
+  if (cluster.has_keys() && ::stat(cluster.path.c_str(), &info) == 0 &&
+      (info.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
+    spdlog::warn(
+        "other users may write {}, and could grant themselves access: run chmod go-w on it",
+        cluster.path);
+  }
+}
+
+/// Says once at the start how the links are protected.
+std::string LinksText(const config::Cluster& cluster) {
+  if (cluster.has_keys()) {
+    return cluster.plain_links
+               ? "; links have keys, but links without keys are accepted, too, and a client "
+                 "without a key may do everything (plain_links in the cluster file)"
+               : "; links have keys";
+  }
+  return cluster.insecure
+             ? "; links have no keys: anybody who reaches this node can read and change "
+               "everything (insecure in the cluster file; run `cairn keys init` to secure it)"
+             : "";
+}
+
+void SayWhereItListens(const config::Cluster& cluster, NodeId id) {
+  const config::NodeAddress& node = *cluster.Find(id);
+  const std::string host = config::ListenHost(cluster, id);
+  const Result<std::string> resolved = net::ResolveAddress(host);
+  const std::string address = resolved.ok() ? resolved.value() : host;
+  const auto at = [](const std::string& name, std::uint16_t port) {
+    return name.find(':') == std::string::npos ? fmt::format("{}:{}", name, port)
+                                               : fmt::format("[{}]:{}", name, port);
+  };
+  spdlog::info(
+      "listens on {} for clients and {} for nodes{}{}{}{}", at(address, node.client_port),
+      at(address, node.peer_port), address == node.host ? "" : ", as " + node.host,
+      node.http_port == 0
+          ? ""
+          : fmt::format("; the page is at {}://{}/", node.tls.any() ? "https" : "http",
+                        at(node.host, node.http_port)),
+      LinksText(cluster),
+      cluster.allow_faults ? "; faults are allowed (allow_faults in the cluster file)" : "");
+  spdlog::info(node::ConnectionsText(node, net::FileLimit()));
+  if (node.etcd_port != 0 && config::IsUnprotected(node, host)) {
+    spdlog::warn("serves etcd's API on {} without {} (insecure in the cluster file)",
+                 at(address, node.etcd_port),
+                 node.key ? "TLS: anybody on the network can read passwords and data"
+                          : "keys: anybody who reaches that port can read and change everything");
+  }
+  if (config::IsLoopback(address) && !config::IsLoopback(host)) {
+    spdlog::warn(
+        "{} is the loopback address {} on this machine, so no other machine reaches this node: "
+        "correct /etc/hosts, or start it with --listen 0.0.0.0",
+        host, address);
+  }
+}
+
+/// Runs the node until it is told to stop or must restart.
+void Serve(node::Node* node, NodeId id, Signals& signals, ServiceManager* manager) {
+  // Lives until the process ends, because the console's thread may be waiting on it.
+  auto* const channel = new ConsoleChannel;
+  Console console(node);
+  StartConsole(channel, id);
+  for (bool leave = false; !leave && !node->must_restart();) {
+    const bool called = node->RunOnce({signals.fd(), channel->fd()});
+    manager->Serving([node] { return node->Report(); });
+    leave = called && (signals.TakeStop() || AnswerConsole(channel, &console));
+    if (signals.TakeReload()) {                // perhaps told during the start
+      manager->Reloaded(node->Reload().ok());  // it logs what it did
+    }
+    for (const api::TraceEvent& event : node->trace().TakeForConsole()) {
+      LogTrace(event);
+    }
+  }
+}
+
+/// Runs the node until it has handed over and finished its calls. A second signal ends that.
+void Depart(node::Node* node, Signals& signals) {
+  node->Leave();
+  for (bool hurry = false; !hurry && !node->HasLeft() && !node->must_restart();) {
+    hurry = node->RunOnce({signals.fd()}) && signals.TakeStop();
+  }
+}
+
+}  // namespace
+
+int RunServer(const ServerCommand& command) {
+  const auto trace = api::ParseTraceKinds({command.trace});
+  if (!command.trace.empty() && !trace.ok()) {
+    return Complain(trace.status());
+  }
+  const auto cluster = ClusterToServe(command);
+  if (!cluster.ok()) {
+    return Complain(cluster.status());
+  }
+  Signals signals;  // before any thread starts
+  BeginLog(command.id, command.log);
+  if (!command.archive.empty()) {
+    if (const Status writable = node::CheckArchive(command.archive); !writable.ok()) {
+      return Complain(writable);
+    }
+  }
+  ServiceManager manager;
+  auto memory = StartUpAloud(command, cluster.value(), signals, &manager);
+  if (!memory.ok()) {
+    return Complain(memory.status());
+  }
+  node::DurableState remembered = std::move(memory).value();
+  auto node = node::Node::Open(cluster.value(), command.id, &remembered,
+                               {.log = RecentLog,
+                                .changed = NoteState,
+                                .dev_port = DevPort(),
+                                .dev_listen = DevListen(),
+                                .forms = command.forms,
+                                .checkpoint_bytes = command.checkpoint_bytes,
+                                .archive = command.archive});
+  if (!node.ok()) {
+    return Complain(node.status());
+  }
+  SayWhereItListens(cluster.value(), command.id);
+  WarnOfWriters(cluster.value());
+  if (const std::string warning = config::WildcardWarning(cluster->clients); !warning.empty()) {
+    spdlog::warn(warning);
+  }
+  node.value()->trace().ShowAtConsole(command.trace.empty() ? 0 : trace.value());
+  Serve(node->get(), command.id, signals, &manager);
+  if (const auto& why = node.value()->must_restart()) {
+    terminal::RestoreTerminal();
+    if (node.value()->has_new_base()) {
+      start::RestartAfterProgress(*why);
+    }
+    start::RestartNow(*why);
+  }
+  manager.Stopping();
+  Depart(node->get(), signals);
+  if (const auto& why = node.value()->must_restart()) {
+    spdlog::warn("stopping; the next start handles this: {}", *why);
+    terminal::RestoreTerminal();
+    ::_exit(0);  // The node has given up its data, so nothing may be written.
+  }
+  {
+    // The ports close before the flush, so that no client waits at one that nobody serves.
+    const std::unique_ptr<node::Node> closed = std::move(node).value();
+  }
+  spdlog::info("stops cleanly");
+  const Status flushed = remembered.state->Flush();
+  terminal::RestoreTerminal();
+  return flushed.ok() ? 0 : Complain(flushed);
+}
+
+}  // namespace cairn::cli

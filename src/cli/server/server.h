@@ -1,0 +1,36 @@
+#pragma once
+// `cairn server ID`: starts a node from the command line, and ends it cleanly.
+
+#include <string>
+
+#include "base/common/types.h"
+#include "base/common/version.h"
+#include "cli/server/log.h"
+
+namespace cairn::cli {
+
+struct ServerCommand {
+  NodeId id = 0;
+  std::string config;    ///< Empty: the file that config::FindClusterFile finds.
+  std::string data;      ///< Empty: nodeID next to the cluster file.
+  std::string key = {};  ///< The node's key file; empty: keys/nodeID.key next to the cluster file.
+  std::string trace = {};  ///< Kinds of events to log, as with `trace on`; empty: none.
+  LogStyle log = {};
+  std::string listen = {};  ///< The address of its ports; empty: its host in the cluster file.
+  /// The greatest cluster version of a new cluster. By default, release 0.4.0 can read its files.
+  ClusterVersion forms = kFourthVersion;
+  std::uint64_t checkpoint_bytes =
+      0;                     ///< The least bytes of blocks between checkpoints; 0: the default.
+  std::string archive = {};  ///< The folder for pruned blocks; empty: none.
+};
+
+/// The variable by which `cairn dev` tells its nodes the port of its page.
+inline constexpr char kDevPort[] = "CAIRN_DEV_PORT";
+/// The variable by which it passes on its --listen, which applies to their HTTP and etcd ports.
+inline constexpr char kDevListen[] = "CAIRN_DEV_LISTEN";
+
+/// Serves until SIGTERM, SIGINT or the console's `e`. The end of standard input ends only the
+/// console. Returns the exit code; an error is printed as one sentence on standard error.
+[[nodiscard]] int RunServer(const ServerCommand& command);
+
+}  // namespace cairn::cli

@@ -1,0 +1,290 @@
+#include "cli/terminal/command_line.h"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <charconv>
+#include <functional>
+
+#include "base/text/lines.h"
+#include "base/text/mistake.h"
+#include "base/text/text.h"
+
+namespace cairn::terminal {
+namespace {
+
+using text::Trim;
+
+constexpr std::array<std::string_view, 3> kSpaceOnly = {"put", "get", "del"};
+
+bool IsSpace(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
+
+/// The value of a hexadecimal digit; -1 if `c` is not one.
+int HexDigit(char c) {
+  if (c >= '0' && c <= '9') {
+    return c - '0';
+  }
+  const int letter = std::tolower(static_cast<unsigned char>(c));
+  return letter >= 'a' && letter <= 'f' ? letter - 'a' + 10 : -1;
+}
+
+/// Takes arguments from the front of a text, one after the other.
+class Scanner {
+ public:
+  explicit Scanner(std::string_view text) : rest_(text) {}
+
+  void SkipSpaces() {
+    while (!rest_.empty() && IsSpace(rest_.front())) {
+      rest_.remove_prefix(1);
+    }
+  }
+  /// What is not taken yet; after a failure it begins at the mistake.
+  [[nodiscard]] std::string_view rest() const { return rest_; }
+  /// Requires: `place` is a part of the text.
+  Status Fail(std::string_view place, std::string why) {
+    rest_ = place;
+    return Status::Usage(std::move(why));
+  }
+  [[nodiscard]] bool AtEnd() const { return rest_.empty(); }
+  [[nodiscard]] bool AtQuote() const {
+    return !rest_.empty() && (rest_.front() == '"' || rest_.front() == '\'');
+  }
+  bool Take(char c) {
+    if (rest_.empty() || rest_.front() != c) {
+      return false;
+    }
+    rest_.remove_prefix(1);
+    return true;
+  }
+  /// Takes everything up to the first byte for which `stop` holds.
+  template <typename Stop>
+  std::string_view TakeUntil(Stop stop) {
+    const auto end = std::find_if(rest_.begin(), rest_.end(), stop);
+    const auto length = static_cast<std::size_t>(end - rest_.begin());
+    const std::string_view taken = rest_.substr(0, length);
+    rest_.remove_prefix(length);
+    return taken;
+  }
+  /// Takes "{…}" or "[…]" up to the matching bracket, including commas, spaces and strings within.
+  /// Takes nothing unless `stop` holds right behind it, or the text ends there.
+  std::optional<std::string_view> TakeBracketed(const std::function<bool(char)>& stop) {
+    const std::size_t length = BracketedLength();
+    const std::string_view behind = Trim(rest_.substr(length));
+    const bool space = length < rest_.size() && IsSpace(rest_[length]);
+    if (length == 0 || !(behind.empty() || stop(behind.front()) || (space && stop(' ')))) {
+      return std::nullopt;
+    }
+    const std::string_view taken = rest_.substr(0, length);
+    rest_.remove_prefix(length);
+    return taken;
+  }
+  /// Requires: AtQuote().
+  Result<std::string> TakeQuoted() {
+    const std::string_view opening = rest_;
+    const char quote = rest_.front();
+    rest_.remove_prefix(1);
+    std::string text;
+    while (!Take(quote)) {
+      if (rest_.empty()) {
+        return Fail(opening,
+                    std::string("a quote is not closed; end the argument with a straight ") +
+                        quote + ", or write \\" + quote + " for a quote in it");
+      }
+      if (!Take('\\')) {
+        text.push_back(rest_.front());
+        rest_.remove_prefix(1);
+      } else if (Status status = TakeEscape(&text); !status.ok()) {
+        return status;
+      }
+    }
+    return text;
+  }
+
+ private:
+  /// Length up to the matching bracket; 0 if the text begins with no bracket, or none closes it.
+  [[nodiscard]] std::size_t BracketedLength() const {
+    if (rest_.empty() || (rest_.front() != '{' && rest_.front() != '[')) {
+      return 0;
+    }
+    std::string open;
+    bool quoted = false;
+    for (std::size_t i = 0; i < rest_.size(); ++i) {
+      const char c = rest_[i];
+      if (quoted) {
+        i += c == '\\' ? 1 : 0;
+        quoted = c != '"';
+      } else if (c == '"') {
+        quoted = true;
+      } else if (c == '{' || c == '[') {
+        open.push_back(c == '{' ? '}' : ']');
+      } else if (c == '}' || c == ']') {
+        if (open.empty() || open.back() != c) {
+          return 0;
+        }
+        open.pop_back();
+        if (open.empty()) {
+          return i + 1;
+        }
+      }
+    }
+    return 0;
+  }
+  Status TakeEscape(std::string* text) {
+    static constexpr std::string_view kNames = "\"'\\nrt0";
+    static constexpr std::string_view kBytes("\"'\\\n\r\t\0", 7);
+    const char name = rest_.empty() ? ' ' : rest_.front();
+    if (const std::size_t at = kNames.find(name); at != std::string_view::npos) {
+      text->push_back(kBytes[at]);
+      rest_.remove_prefix(1);
+      return Status::Ok();
+    }
+    if (name == 'x' && rest_.size() >= 3 && HexDigit(rest_[1]) >= 0 && HexDigit(rest_[2]) >= 0) {
+      text->push_back(static_cast<char>(HexDigit(rest_[1]) * 16 + HexDigit(rest_[2])));
+      rest_.remove_prefix(3);
+      return Status::Ok();
+    }
+    return Status::Usage(
+        "a backslash between quotes begins \\\" \\' \\\\ \\n \\r \\t \\0 or \\xNN; write \\\\ for "
+        "a "
+        "backslash itself");
+  }
+
+  std::string_view rest_;
+};
+
+/// Where, in what looks like JSON, a string begins with a curly quote; npos if nowhere.
+std::size_t FindCurlyString(std::string_view json) {
+  bool quoted = false;
+  for (std::size_t i = 1; i < json.size(); ++i) {
+    if (quoted && json[i] == '\\') {
+      ++i;
+    } else if (json[i] == '"') {
+      quoted = !quoted;
+    } else if (!quoted && std::string_view("{[,: ").find(json[i - 1]) != std::string_view::npos &&
+               !text::Lookalike(json.substr(i)).empty()) {
+      return i;
+    }
+  }
+  return std::string_view::npos;
+}
+
+/// Takes an argument, which ends where `stop` holds. `then` names what may follow it.
+Result<std::string> TakeArgument(Scanner* scanner, bool (*stop)(char), const char* then) {
+  if (scanner->AtQuote()) {
+    Result<std::string> quoted = scanner->TakeQuoted();
+    const std::string_view behind = quoted.ok() ? Trim(scanner->TakeUntil(stop)) : "";
+    return behind.empty()
+               ? std::move(quoted)
+               : scanner->Fail(behind, "after the closing quote stands " + text::Quote(behind) +
+                                           "; write " + then + " there");
+  }
+  const std::optional<std::string_view> bracketed = scanner->TakeBracketed(stop);
+  const std::string_view word = bracketed ? *bracketed : Trim(scanner->TakeUntil(stop));
+  const std::size_t at = bracketed ? FindCurlyString(word) : text::FindLookalike(word);
+  return at == std::string_view::npos
+             ? Result<std::string>(std::string(word))
+             : scanner->Fail(word.substr(at), text::Lookalike(word.substr(at)));
+}
+
+bool IsComma(char c) { return c == ','; }
+
+/// Adds the arguments in `part` of the line, which stand between commas or between spaces.
+Result<CommandLine> Split(CommandLine command, std::string_view line, std::string_view part,
+                          bool at_commas, std::size_t* wrong_at) {
+  Scanner scanner(part);
+  const auto place = [&] { return static_cast<std::size_t>(scanner.rest().data() - line.data()); };
+  scanner.SkipSpaces();
+  for (bool more = !scanner.AtEnd(); more;) {
+    scanner.SkipSpaces();
+    command.places.push_back(place());
+    Result<std::string> argument =
+        at_commas ? TakeArgument(&scanner, IsComma, "a comma or the closing parenthesis")
+                  : TakeArgument(&scanner, IsSpace, "a space");
+    if (!argument.ok()) {
+      *wrong_at = place();
+      return argument.status();
+    }
+    command.arguments.push_back(std::move(argument).value());
+    scanner.SkipSpaces();
+    more = at_commas ? scanner.Take(',') : !scanner.AtEnd();
+  }
+  return command;
+}
+
+}  // namespace
+
+bool SameWord(std::string_view a, std::string_view b) {
+  return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](char x, char y) {
+    return std::tolower(static_cast<unsigned char>(x)) ==
+           std::tolower(static_cast<unsigned char>(y));
+  });
+}
+
+bool CommandLine::Is(std::string_view name) const { return SameWord(word, name); }
+
+Result<CommandLine> ParseWords(std::string_view line, std::size_t* wrong_at) {
+  return Split({}, line, line, false, wrong_at);
+}
+
+Result<CommandLine> ParseCommandLine(std::string_view line, std::size_t* wrong_at) {
+  std::size_t unwanted = 0;
+  wrong_at = wrong_at == nullptr ? &unwanted : wrong_at;
+  CommandLine command;
+  if (text::IsComment(line)) {
+    return command;
+  }
+  Scanner scanner(Trim(line));
+  command.word = scanner.TakeUntil([](char c) { return IsSpace(c) || c == '('; });
+  for (std::size_t at = 0; at < command.word.size(); ++at) {
+    const std::string_view from = Trim(line).substr(at);
+    if (static_cast<unsigned char>(from.front()) >= 0xC0 && !text::Lookalike(from).empty()) {
+      *wrong_at = static_cast<std::size_t>(from.data() - line.data());
+      return Status::Usage(text::Lookalike(from));
+    }
+  }
+  const std::string_view rest = scanner.TakeUntil([](char) { return false; });
+  const std::string_view behind = Trim(rest);
+  const bool space_only = std::any_of(kSpaceOnly.begin(), kSpaceOnly.end(),
+                                      [&](std::string_view name) { return command.Is(name); });
+  if (behind.empty() || behind.front() != '(' || (space_only && rest.front() != '(')) {
+    return Split(std::move(command), line, behind, false, wrong_at);
+  }
+  if (behind.size() < 2 || behind.back() != ')') {
+    *wrong_at = line.size();
+    return Status::Usage("the parenthesis is not closed; end the line with )");
+  }
+  return Split(std::move(command), line, behind.substr(1, behind.size() - 2), true, wrong_at);
+}
+
+std::optional<std::uint64_t> ParseNumber(std::string_view text, std::uint64_t last) {
+  std::uint64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (text.empty() || error != std::errc() || end != text.data() + text.size() || number > last) {
+    return std::nullopt;
+  }
+  return number;
+}
+
+Result<std::vector<NodeId>> ParseNodeIds(const std::vector<std::string>& arguments) {
+  std::vector<NodeId> ids;
+  for (const std::string& argument : arguments) {
+    Scanner scanner(argument);
+    do {
+      scanner.SkipSpaces();
+      std::string_view text = scanner.TakeUntil([](char c) { return IsComma(c) || IsSpace(c); });
+      if (text.empty()) {
+        continue;  // "1, 3" typed with a space arrives as "1," and "3".
+      }
+      text.remove_prefix(text.size() > 1 && SameWord(text.substr(0, 1), "P") ? 1 : 0);
+      const std::optional<std::uint64_t> id = ParseNumber(text, kMaxNodes);
+      if (!id || *id == 0) {
+        return Status::Usage(text::Quote(text) + " is no node; write a number from 1 to " +
+                             std::to_string(kMaxNodes));
+      }
+      ids.push_back(static_cast<NodeId>(*id));
+    } while (scanner.Take(',') || !scanner.AtEnd());
+  }
+  return ids;
+}
+
+}  // namespace cairn::terminal

@@ -1,0 +1,380 @@
+#include "cli/terminal/line_editor.h"
+
+#include <histedit.h>
+#include <langinfo.h>
+#include <poll.h>
+#include <sys/ioctl.h>
+#include <sys/signalfd.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <cerrno>
+#include <clocale>
+#include <csignal>
+#include <cstdio>
+#include <cstring>
+#include <cwchar>
+#include <mutex>
+#include <string_view>
+#include <utility>
+
+#include "base/system/file.h"
+#include "base/text/lines.h"
+#include "cli/terminal/command_line.h"
+
+namespace cairn::terminal {
+namespace {
+
+constexpr int kHistorySize = 1000;
+constexpr int kForegroundCheckMillis = 100;
+constexpr std::size_t kPieceBytes = std::size_t{64} << 10;
+
+// The terminal's mode before the editor opened it. Any thread may read it once the flag is set.
+termios original_mode{};
+std::atomic<bool> has_original_mode = false;
+
+/// libedit accepts bytes beyond ASCII only in a UTF-8 locale.
+void UseUtf8() {
+  if (std::setlocale(LC_CTYPE, "") == nullptr || std::strcmp(nl_langinfo(CODESET), "UTF-8") != 0) {
+    std::setlocale(LC_CTYPE, "C.UTF-8");
+  }
+}
+
+std::size_t CommonLength(const std::string& a, const std::string& b) {
+  std::size_t length = 0;
+  while (length < std::min(a.size(), b.size()) &&
+         SameWord(a.substr(length, 1), b.substr(length, 1))) {
+    ++length;
+  }
+  return length;
+}
+
+/// Terminal columns of a UTF-8 text. The few characters that take two columns count as one.
+std::size_t Columns(std::string_view text) {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      text, [](char byte) { return (static_cast<unsigned char>(byte) & 0xC0) != 0x80; }));
+}
+
+/// Returns the signals that require a redraw: a resize, and a continue after a stop.
+sigset_t RedrawSignals() {
+  sigset_t set;
+  sigemptyset(&set);
+  sigaddset(&set, SIGWINCH);
+  sigaddset(&set, SIGCONT);
+  return set;
+}
+
+/// True if another job has the terminal. Reading it or changing its mode would then stop this process.
+bool IsInBackground() {
+  const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
+  return foreground > 0 && foreground != ::getpgrp();
+}
+
+/// Reads standard input like read(2). If that is the terminal, it waits while another job has it.
+ssize_t ReadInForeground(std::string* buffer) {
+  // With SIGTTIN blocked, a read in the background fails with EIO, and the process keeps running.
+  sigset_t stop;
+  sigemptyset(&stop);
+  sigaddset(&stop, SIGTTIN);
+  ::pthread_sigmask(SIG_BLOCK, &stop, nullptr);
+  for (;;) {
+    const bool is_our_terminal = ::tcgetpgrp(STDIN_FILENO) > 0;
+    // A read that blocks would take the shell's next keys if this job lost the terminal meanwhile.
+    pollfd input = {STDIN_FILENO, POLLIN, 0};
+    ::poll(&input, 1, -1);
+    const ssize_t got = ::read(STDIN_FILENO, buffer->data(), buffer->size());
+    if (got >= 0 || errno != EIO || !is_our_terminal) {
+      return got;
+    }
+    ::poll(nullptr, 0, kForegroundCheckMillis);
+  }
+}
+
+}  // namespace
+
+void RestoreTerminal() {
+  if (has_original_mode && !IsInBackground()) {
+    ::tcsetattr(STDIN_FILENO, TCSANOW, &original_mode);
+  }
+}
+
+void BlockRedrawSignals() {
+  const sigset_t set = RedrawSignals();
+  ::pthread_sigmask(SIG_BLOCK, &set, nullptr);
+}
+
+Completion Complete(const std::string& start, const std::vector<std::string>& commands) {
+  Completion completion;
+  for (const std::string& command : commands) {
+    if (SameWord(command.substr(0, start.size()), start)) {
+      completion.choices.push_back(command);
+    }
+  }
+  if (completion.choices.empty()) {
+    return {start, {}};
+  }
+  completion.text = completion.choices.front();
+  for (const std::string& choice : completion.choices) {
+    completion.text.resize(CommonLength(completion.text, choice));
+  }
+  if (completion.choices.size() == 1) {
+    completion.text += completion.text.back() == '(' ? "" : " ";
+    completion.choices.clear();
+  }
+  return completion;
+}
+
+struct LineEditor::Impl {
+  std::string prompt;
+  std::vector<std::string> commands;
+  // On a terminal.
+  bool is_terminal = false;
+  EditLine* edit = nullptr;  // from the first line on
+  History* past = nullptr;
+  system::FileDescriptor redraw_signals;
+  // From a pipe.
+  text::LineReader reader;
+  std::size_t number = 0;
+  // Held by the thread that draws on the terminal. The thread that edits a line holds it, except
+  // while it waits for a key.
+  std::mutex drawing;
+  bool waits_for_key = false;
+  bool continued = false;  // since the last redraw
+  Status error;
+
+  ~Impl() {
+    if (past != nullptr) {
+      history_end(past);
+    }
+    if (edit != nullptr) {
+      el_end(edit);
+    }
+  }
+
+  static Impl* Of(EditLine* edit) {
+    void* data = nullptr;
+    el_get(edit, EL_CLIENTDATA, &data);
+    return static_cast<Impl*>(data);
+  }
+  static char* Prompt(EditLine* edit) { return Of(edit)->prompt.data(); }
+
+  static unsigned char OnTab(EditLine* edit, int /*key*/) {
+    const LineInfo* line = el_line(edit);
+    const std::string start(line->buffer, line->cursor);
+    if (start.find_first_of(" (") != std::string::npos) {
+      return CC_NORM;
+    }
+    const Completion completion = Complete(start, Of(edit)->commands);
+    if (completion.text != start) {
+      el_deletestr(edit, static_cast<int>(start.size()));
+      return el_insertstr(edit, completion.text.c_str()) == 0 ? CC_REFRESH : CC_ERROR;
+    }
+    if (completion.choices.empty()) {
+      return CC_ERROR;
+    }
+    std::string list = "\n";
+    for (const std::string& choice : completion.choices) {
+      list += choice + "  ";
+    }
+    std::printf("%s\n", list.c_str());
+    std::fflush(stdout);
+    return CC_REDISPLAY;
+  }
+
+  /// Returns 1 for a character, 0 at the end of the input, -1 for an error.
+  static int GetCharacter(EditLine* edit, wchar_t* character) {
+    Impl* impl = Of(edit);
+    std::mbstate_t state{};
+    for (;;) {
+      impl->WaitForKey();
+      char byte = 0;
+      const ssize_t got = ::read(STDIN_FILENO, &byte, 1);
+      if (got <= 0) {
+        return got < 0 && errno == EINTR ? GetCharacter(edit, character) : static_cast<int>(got);
+      }
+      const std::size_t used = std::mbrtowc(character, &byte, 1, &state);
+      if (used == static_cast<std::size_t>(-2)) {
+        continue;  // the character has more bytes
+      }
+      if (used == static_cast<std::size_t>(-1)) {
+        *character = L'?';
+      }
+      return 1;
+    }
+  }
+
+  /// Releases `drawing` meanwhile, so that other threads may draw. Requires: this thread holds it.
+  void WaitForKey() {
+    std::array<pollfd, 2> items = {{{STDIN_FILENO, POLLIN, 0}, {redraw_signals.get(), POLLIN, 0}}};
+    while (items[0].revents == 0 || IsInBackground()) {
+      // In the background the keys are the shell's, and reading one would stop this process. No signal
+      // announces the return of a running job to the foreground.
+      const bool in_background = IsInBackground();
+      items[0].fd = in_background ? -1 : STDIN_FILENO;
+      waits_for_key = true;
+      drawing.unlock();
+      ::poll(items.data(), items.size(), in_background ? kForegroundCheckMillis : -1);
+      drawing.lock();
+      waits_for_key = false;
+      RedrawAfterSignals();
+    }
+  }
+
+  void RedrawAfterSignals() {
+    bool resized = false;
+    for (signalfd_siginfo info{}; ::read(redraw_signals.get(), &info, sizeof info) > 0;) {
+      (info.ssi_signo == SIGCONT ? continued : resized) = true;
+    }
+    if ((!resized && !continued) || IsInBackground()) {
+      return;
+    }
+    el_resize(edit);
+    if (std::exchange(continued, false)) {
+      // The shell may have changed the terminal's mode. libedit skips a change to the mode that it set
+      // last, so switch raw mode off and on.
+      el_set(edit, EL_PREP_TERM, 0);
+      el_set(edit, EL_PREP_TERM, 1);
+      std::printf("\r\x1b[J");  // The rows above are the shell's.
+      std::fflush(stdout);
+    } else {
+      Erase();
+    }
+    el_set(edit, EL_REFRESH);
+  }
+
+  /// Removes the prompt and the typed text from the terminal, and moves the cursor to their
+  /// beginning.
+  void Erase() {
+    const LineInfo* line = el_line(edit);
+    winsize window{};
+    const bool known = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_col > 0;
+    const std::size_t columns = known ? window.ws_col : 80;
+    const std::size_t rows = (Columns(prompt) + Columns({line->buffer, line->cursor})) / columns;
+    if (rows > 0) {
+      std::printf("\r\x1b[%zuA\x1b[J", rows);
+    } else {
+      std::printf("\r\x1b[J");
+    }
+    std::fflush(stdout);
+  }
+
+  void Open() {
+    if (!has_original_mode) {
+      has_original_mode = ::tcgetattr(STDIN_FILENO, &original_mode) == 0;
+    }
+    edit = el_init("cairn", stdin, stdout, stderr);
+    if (edit == nullptr) {
+      return;
+    }
+    el_set(edit, EL_CLIENTDATA, this);
+    el_set(edit, EL_PROMPT, &Impl::Prompt);
+    el_set(edit, EL_EDITOR, "emacs");
+    el_set(edit, EL_GETCFN, &Impl::GetCharacter);
+    // On a signal, libedit first restores the terminal.
+    el_set(edit, EL_SIGNAL, 1);
+    const sigset_t set = RedrawSignals();
+    redraw_signals = system::FileDescriptor(::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC));
+    el_set(edit, EL_ADDFN, "cairn-complete", "complete a command", &Impl::OnTab);
+    el_set(edit, EL_BIND, "^I", "cairn-complete", nullptr);
+    past = history_init();
+    HistEvent event;
+    if (past != nullptr && history(past, &event, H_SETSIZE, kHistorySize) >= 0) {
+      el_set(edit, EL_HIST, history, past);
+    }
+  }
+
+  std::optional<std::string> NextFromTerminal() {
+    // libedit changes the terminal's mode when it opens and before each line.
+    while (IsInBackground()) {
+      ::poll(nullptr, 0, kForegroundCheckMillis);
+    }
+    const std::lock_guard<std::mutex> lock(drawing);
+    if (edit == nullptr) {
+      Open();
+    }
+    if (edit == nullptr) {
+      error = Status::Other("libedit can't open the terminal");
+      return std::nullopt;
+    }
+    int length = 0;
+    const char* line = nullptr;
+    do {
+      line = el_gets(edit, &length);
+    } while (line == nullptr && length < 0 && errno == EINTR);
+    if (line == nullptr || length <= 0) {
+      return std::nullopt;
+    }
+    std::string text(line, static_cast<std::size_t>(length));
+    if (text.find_first_not_of(" \t\r\n") != std::string::npos && past != nullptr) {
+      HistEvent event;
+      history(past, &event, H_ENTER, text.c_str());
+    }
+    return text;
+  }
+
+  std::optional<std::string> NextFromPipe() {
+    for (;;) {
+      if (const std::optional<text::Line> line = reader.Next()) {
+        number = line->number;
+        return std::string(line->text);
+      }
+      if (reader.ended()) {
+        error = reader.error();
+        return std::nullopt;
+      }
+      std::string piece(kPieceBytes, '\0');
+      const ssize_t got = ReadInForeground(&piece);
+      if (got >= 0) {
+        reader.Add({piece.data(), static_cast<std::size_t>(got)});
+      } else if (errno != EINTR) {
+        error = Status::Other(std::strerror(errno));  // The line may be incomplete.
+        return std::nullopt;
+      }
+    }
+  }
+};
+
+LineEditor::LineEditor(std::string prompt, std::vector<std::string> commands)
+    : impl_(std::make_unique<Impl>()) {
+  impl_->prompt = std::move(prompt);
+  impl_->commands = std::move(commands);
+  impl_->is_terminal = isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1;
+  if (impl_->is_terminal) {
+    UseUtf8();
+    BlockRedrawSignals();
+  }
+}
+
+LineEditor::~LineEditor() = default;
+
+std::optional<std::string> LineEditor::Next() {
+  std::optional<std::string> line =
+      interactive() ? impl_->NextFromTerminal() : impl_->NextFromPipe();
+  if (line && !line->empty() && line->back() == '\n') {
+    line->pop_back();
+  }
+  return line;
+}
+
+void LineEditor::Beside(const std::function<void()>& write) {
+  const std::lock_guard<std::mutex> lock(impl_->drawing);
+  if (!impl_->waits_for_key || IsInBackground()) {
+    write();
+    return;
+  }
+  impl_->RedrawAfterSignals();  // After a continue, Erase would remove the shell's rows.
+  impl_->Erase();
+  write();
+  el_set(impl_->edit, EL_REFRESH);
+}
+
+std::size_t LineEditor::line_number() const { return impl_->number; }
+
+const Status& LineEditor::error() const { return impl_->error; }
+
+bool LineEditor::interactive() const { return impl_->is_terminal; }
+
+}  // namespace cairn::terminal

@@ -1,0 +1,77 @@
+#include "core/chain/fork.h"
+
+#include <optional>
+#include <utility>
+
+#include "base/common/check.h"
+#include "base/text/text.h"
+
+namespace cairn::chain {
+namespace {
+
+constexpr std::string_view kForkLine = "cairn-fork@v1\n";
+constexpr std::string_view kOlder = "older ";
+constexpr std::string_view kNewer = "newer ";
+
+/// The proof in the line that begins with `name`; it is taken off the front of `file`.
+Result<Proof> TakeProof(std::string_view name, std::string_view* file) {
+  const std::size_t end = file->find('\n');
+  const std::optional<std::string> bytes =
+      end != std::string_view::npos && file->starts_with(name)
+          ? text::FromBase64(file->substr(name.size(), end - name.size()))
+          : std::nullopt;
+  if (!bytes) {
+    return Status::Integrity(
+        "this is not evidence of a fork: it has another format, or is cut off");
+  }
+  file->remove_prefix(end + 1);
+  return ParseProof(*bytes);
+}
+
+}  // namespace
+
+Kinship Compare(const Proven& older, const Proven& newer) {
+  const Head& before = older.head.head;
+  const Head& after = newer.head.head;
+  CAIRN_CHECK(before.size <= after.size, "the older head is not the larger one");
+  if (before.size == after.size) {
+    return before.root == after.root ? Kinship::kSame : Kinship::kForked;
+  }
+  if (newer.older.size != before.size) {
+    return Kinship::kUnknown;
+  }
+  return newer.older.root == before.root ? Kinship::kContinues : Kinship::kForked;
+}
+
+std::vector<NodeId> SignersOfBoth(const Proven& one, const Proven& other) {
+  std::vector<NodeId> nodes;
+  for (const auto& [node, seconds] : one.head.signed_at) {
+    if (other.head.signed_at.contains(node) &&
+        one.signers.at(node).key == other.signers.at(node).key) {
+      nodes.push_back(node);
+    }
+  }
+  return nodes;
+}
+
+std::string FormatFork(const Fork& fork) {
+  std::string file(kForkLine);
+  file.append(kOlder).append(text::Base64(FormatProof(fork.older))).append("\n");
+  return file.append(kNewer).append(text::Base64(FormatProof(fork.newer))).append("\n");
+}
+
+Result<Fork> ParseFork(std::string_view file) {
+  std::string_view rest = file.starts_with(kForkLine) ? file.substr(kForkLine.size()) : "";
+  Result<Proof> older = TakeProof(kOlder, &rest);
+  if (!older.ok()) {
+    return older.status();
+  }
+  Result<Proof> newer = TakeProof(kNewer, &rest);
+  if (!newer.ok()) {
+    return newer.status();
+  }
+  return rest.empty() ? Result<Fork>({std::move(older).value(), std::move(newer).value()})
+                      : Status::Integrity("the evidence has bytes after its end");
+}
+
+}  // namespace cairn::chain

@@ -1,0 +1,14 @@
+#pragma once
+// A majority of any past list of signers can sign a false proof that leaves out the later lists. A head that
+// the user already trusts shows those lists.
+
+#include "core/chain/proof_check.h"
+
+namespace cairn::chain {
+
+/// Returns kIntegrity if the two heads fork, or if the proof relies on keys that `known` shows as replaced
+/// below the proof's head. Otherwise records in `proven` whether its history was abandoned, or its keys were
+/// retired later. Requires: CheckProof has accepted both with the same cluster key.
+[[nodiscard]] Status CheckAgainstKnownHead(const Proven& known, const Proof& proof, Proven* proven);
+
+}  // namespace cairn::chain

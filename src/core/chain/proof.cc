@@ -1,0 +1,255 @@
+#include "core/chain/proof.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "base/common/check.h"
+#include "base/common/coding.h"
+#include "base/text/mistake.h"
+#include "base/text/text.h"
+#include "core/chain/block_format.h"
+#include "core/chain/note.h"
+
+namespace cairn::chain {
+namespace {
+
+constexpr std::string_view kFirstLine = "c2sp.org/tlog-proof@v1\n";
+constexpr std::string_view kExtra = "extra ";
+constexpr std::string_view kIndex = "index ";
+constexpr std::string_view kMagic = "cairnprf";
+constexpr std::uint8_t kProofVersion = 1;
+constexpr std::uint8_t kReceipt = 1;
+constexpr std::uint8_t kHead = 3;
+constexpr std::uint8_t kReceiptWithOutcome = 4;
+constexpr std::uint8_t kEntries = 5;
+
+void Put(const MerklePath& path, Writer& w) {
+  CAIRN_CHECK(path.size() <= 64, "a path is as long as a size has bits");
+  w.U8(static_cast<std::uint8_t>(path.size()));
+  for (const Hash& hash : path) {
+    w.Digest(hash);
+  }
+}
+
+MerklePath TakePath(Reader& r) {
+  MerklePath path(r.U8());
+  for (Hash& hash : path) {
+    hash = r.Digest();
+  }
+  return path;
+}
+
+void Put(const RequestProof& request, Writer& w) {
+  w.U32(request.index).U8(request.shown ? 1 : 0).String(request.record);
+  Put(request.path, w);
+}
+
+RequestProof TakeRequest(Reader& r, bool* wrong) {
+  RequestProof request;
+  request.index = r.U32();
+  const std::uint8_t shown = r.U8();
+  *wrong = *wrong || shown > 1;
+  request.shown = shown == 1;
+  request.record = r.String();
+  request.path = TakePath(r);
+  return request;
+}
+
+void Put(const ProofLeg& leg, Writer& w) {
+  w.String(leg.head);
+  Put(leg.path, w);
+  w.U32(static_cast<std::uint32_t>(leg.steps.size()));
+  for (const ProofStep& step : leg.steps) {
+    w.Raw(step.header);
+    Put(step.request, w);
+    Put(step.path, w);
+  }
+}
+
+/// `steps_left`: that the limit still allows.
+ProofLeg TakeLeg(Reader& r, std::size_t* steps_left, bool* wrong) {
+  ProofLeg leg{std::string(r.String()), TakePath(r), {}};
+  const std::uint32_t steps = r.U32();
+  *wrong = *wrong || steps > *steps_left;
+  for (std::uint32_t i = 0; i < steps && r.ok() && !*wrong; ++i) {
+    ProofStep step{std::string(r.Raw(kHeaderBytes)), TakeRequest(r, wrong), {}};
+    step.path = TakePath(r);
+    leg.steps.push_back(std::move(step));
+    --*steps_left;
+  }
+  return leg;
+}
+
+void Put(const SignedStatement& stated, bool has_entries, Writer& w) {
+  w.String(stated.body).U8(static_cast<std::uint8_t>(stated.signatures.size()));
+  for (const auto& [node, signature] : stated.signatures) {
+    w.U32(node).Raw(ViewOf(signature));
+  }
+  if (has_entries) {
+    w.U8(stated.values ? 1 : 0);
+  }
+  if (has_entries && stated.values) {
+    w.U32(static_cast<std::uint32_t>(stated.values->size()));
+    for (const std::string& value : *stated.values) {
+      w.String(value);
+    }
+  }
+}
+
+SignedStatement TakeStatement(Reader& r, bool has_entries, bool* wrong) {
+  SignedStatement stated{std::string(r.String())};
+  NodeId last = 0;
+  for (std::uint8_t left = r.U8(); left > 0 && r.ok(); --left) {
+    const NodeId node = r.U32();
+    *wrong = *wrong || node <= std::exchange(last, node);
+    std::ranges::copy(r.Raw(sizeof(Signature)), stated.signatures[node].begin());
+  }
+  const std::uint8_t shown = has_entries ? r.U8() : 0;
+  const std::uint32_t count = shown == 1 ? r.U32() : 0;
+  *wrong = *wrong || shown > 1 || count > kMaxStatedItems;
+  if (shown == 1 && !*wrong) {
+    for (std::string& value : stated.values.emplace(count)) {
+      value = r.String();
+    }
+  }
+  return stated;
+}
+
+std::uint8_t KindOf(const Proof& proof) {
+  if (proof.statement) {
+    return proof.request ? kReceiptWithOutcome : kEntries;
+  }
+  return proof.request ? kReceipt : kHead;
+}
+
+std::string EncodeBody(const Proof& proof) {
+  Writer w;
+  w.Raw(kMagic).U8(kProofVersion).U8(KindOf(proof));
+  w.U32(static_cast<std::uint32_t>(proof.legs.size()));
+  for (const ProofLeg& leg : proof.legs) {
+    Put(leg, w);
+  }
+  w.Raw(proof.header);
+  if (proof.request) {
+    Put(*proof.request, w);
+  } else if (!proof.statement) {
+    w.U64(proof.older.size).Digest(proof.older.root);
+    Put(proof.older.path, w);
+  }
+  if (proof.statement) {
+    Put(*proof.statement, !proof.request, w);
+  }
+  return w.Take();
+}
+
+Status DecodeBody(std::string_view bytes, Proof* proof) {
+  Reader r(bytes);
+  if (r.Raw(kMagic.size()) != kMagic) {
+    return Status::Integrity("this proof was not made by cairn: its second line has other data");
+  }
+  const std::uint8_t version = r.U8();
+  const std::uint8_t kind = r.U8();
+  if (version != kProofVersion || (kind != kReceipt && (kind < kHead || kind > kEntries))) {
+    return Status::Integrity("the proof has version " + std::to_string(version) + " and kind " +
+                             std::to_string(kind) +
+                             ", which this program does not know: use a newer one");
+  }
+  bool wrong = false;
+  std::size_t steps_left = kMaxProofLegs;
+  const std::uint32_t legs = r.U32();
+  wrong = legs > kMaxProofLegs;
+  for (std::uint32_t i = 0; i < legs && r.ok() && !wrong; ++i) {
+    proof->legs.push_back(TakeLeg(r, &steps_left, &wrong));
+  }
+  proof->header = r.Raw(kHeaderBytes);
+  if (kind == kReceipt || kind == kReceiptWithOutcome) {
+    proof->request = TakeRequest(r, &wrong);
+  } else if (kind == kHead) {
+    proof->older.size = r.U64();
+    proof->older.root = r.Digest();
+    proof->older.path = TakePath(r);
+  }
+  if (kind > kHead) {
+    proof->statement = TakeStatement(r, kind == kEntries, &wrong);
+  }
+  return r.AtEnd() && !wrong ? Status::Ok()
+                             : Status::Integrity("the second line of the proof is malformed");
+}
+
+/// Takes a line off the front, without its newline.
+std::string_view TakeLine(std::string_view* text) {
+  const std::size_t end = std::min(text->find('\n'), text->size());
+  const std::string_view line = text->substr(0, end);
+  text->remove_prefix(std::min(end + 1, text->size()));
+  return line;
+}
+
+/// `line` is a part of the file.
+Status Malformed(std::string_view file, std::string_view line, const std::string& which) {
+  return Status::Integrity(text::MistakeIn(file,
+                                           static_cast<std::size_t>(line.data() - file.data()),
+                                           "the " + which +
+                                               " line of the proof is malformed; if a mail program "
+                                               "has wrapped it, get the file as an attachment"));
+}
+
+/// Takes the lines before the head, which are a part of the file.
+Status ParseLines(std::string_view file, std::string_view lines, Proof* proof) {
+  const std::string_view extra = TakeLine(&lines);
+  const std::optional<std::string> body =
+      extra.starts_with(kExtra) ? text::FromBase64(extra.substr(kExtra.size())) : std::nullopt;
+  if (!body) {
+    return Malformed(file, extra, "second");
+  }
+  const std::string_view index = TakeLine(&lines);
+  std::from_chars(index.data() + std::min(kIndex.size(), index.size()), index.data() + index.size(),
+                  proof->slot);
+  if (index != std::string(kIndex) + std::to_string(proof->slot)) {
+    return Malformed(file, index, "third");
+  }
+  while (!lines.empty()) {
+    const std::string_view line = TakeLine(&lines);
+    const std::optional<std::string> hash = text::FromBase64(line);
+    if (!hash || hash->size() != sizeof(Hash)) {
+      return Malformed(file, line, "hash");
+    }
+    std::ranges::copy(*hash, proof->path.emplace_back().bytes.begin());
+  }
+  return DecodeBody(*body, proof);
+}
+
+}  // namespace
+
+std::string FormatProof(const Proof& proof) {
+  std::string file(kFirstLine);
+  file.append(kExtra).append(text::Base64(EncodeBody(proof))).append("\n");
+  file.append(kIndex).append(std::to_string(proof.slot)).append("\n");
+  for (const Hash& hash : proof.path) {
+    file.append(text::Base64(ViewOf(hash.bytes))).append("\n");
+  }
+  return file.append("\n").append(proof.head);
+}
+
+Result<Proof> ParseProof(std::string_view file) {
+  if (file.size() > kMaxProofBytes) {
+    return Status::Integrity("the file has " + std::to_string(file.size()) +
+                             " bytes, and a proof has at most " + std::to_string(kMaxProofBytes));
+  }
+  const std::size_t end = file.find("\n\n");
+  if (!file.starts_with(kFirstLine) || end == std::string_view::npos) {
+    return Status::Integrity("this is not a proof file: it has no proof header, or is cut off");
+  }
+  Proof proof;
+  proof.head = file.substr(end + 2);
+  Status status = ParseLines(
+      file, file.substr(kFirstLine.size(), end - std::min(end, kFirstLine.size())), &proof);
+  // Here a wrong line of the head is known by its number in the file.
+  if (const std::size_t gap = file.find("\n\n", end + 2);
+      status.ok() && gap != std::string_view::npos) {
+    status = ParseSignatures(file, gap + 2).status();
+  }
+  return status.ok() ? Result<Proof>(std::move(proof)) : status;
+}
+
+}  // namespace cairn::chain

@@ -1,0 +1,368 @@
+#include "core/chain/proof_check.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "api/operation.h"
+#include "api/transaction_format.h"
+#include "base/common/coding.h"
+#include "core/chain/block_format.h"
+#include "core/chain/record.h"
+#include "core/chain/sha256.h"
+
+namespace cairn::chain {
+namespace {
+
+std::string AtSlot(Slot slot) { return "at slot " + std::to_string(slot); }
+
+Result<ProvenRequest> OpenRequest(const BlockHeader& block, const RequestProof& proof) {
+  Result<Request> request = DecodeRecord(proof.record);
+  if (!request.ok()) {
+    return request.status();
+  }
+  ProvenRequest proven{proof.index, proof.shown, std::move(request).value(), {}};
+  if (proof.shown) {
+    if (api::IsTransaction(proven.request.op) &&
+        !api::DecodeTransaction(proven.request.value).ok()) {
+      return Status::Integrity("the request is not a transaction that this program knows");
+    }
+    proven.digest = DigestOf(proven.request);
+  } else if (proven.request.value.size() == proven.digest.bytes.size()) {
+    std::ranges::copy(proven.request.value, proven.digest.bytes.begin());
+    proven.request.value.clear();
+  } else {
+    return Status::Integrity("a hidden value is not given as its digest");
+  }
+  Writer entry;
+  AppendRecord(entry, proven.request, ViewOf(proven.digest.bytes));
+  const Hash leaf = LeafOf(entry.bytes());
+  return RootAbove(proof.index, block.request_count, leaf, proof.path) == block.requests_root
+             ? Result<ProvenRequest>(std::move(proven))
+             : Status::Integrity("the request is not in the block " + AtSlot(block.slot));
+}
+
+Status CheckBlock(const Hash& hash, Slot slot, const MerklePath& path, const Head& head) {
+  return RootAbove(slot, head.size, LeafOf(ViewOf(hash.bytes)), path) == head.root
+             ? Status::Ok()
+             : Status::Integrity("the block " + AtSlot(slot) + " is not in the history of " +
+                                 std::to_string(head.size) + " blocks");
+}
+
+/// The value of the request that a step claims to show; empty if the step is malformed.
+std::string ValueOf(const ProofStep& step) {
+  Result<Request> request = DecodeRecord(step.request.record);
+  return request.ok() && DecodeHeader(step.header).ok() ? std::move(request).value().value : "";
+}
+
+/// Of the lists that are recoveries, only that of a closing block (core/chain/closing.h) is not alone in its block.
+bool IsClosing(const BlockHeader& recovery) { return recovery.request_count > 1; }
+
+std::optional<Recovery> RenewalIn(const ProofLeg& first) {
+  if (first.steps.size() < 2) {
+    return std::nullopt;
+  }
+  const ProofStep& step = first.steps[1];
+  const Result<Request> request = DecodeRecord(step.request.record);
+  const Result<BlockHeader> block = DecodeHeader(step.header);
+  return request.ok() && block.ok() && IsRenewal(request.value())
+             ? std::optional(Recovery{block->slot, Sha256(step.header)})
+             : std::nullopt;
+}
+
+/// Goes from the first signers to those of the last head.
+class Walk {
+ public:
+  explicit Walk(const Trusted& trusted) : trusted_(trusted) {}
+
+  Status Take(const ProofLeg& leg, std::string_view note) {
+    std::size_t given = 0;  // steps whose hashes the user knows, so that they need no signatures
+    Status status;
+    if (signers_.last == 0) {
+      if (leg.steps.empty() || OriginOf(Sha256(leg.steps.front().header)) != trusted_.cluster_key) {
+        return Status::Integrity("the proof does not begin with the block of the cluster key " +
+                                 trusted_.cluster_key + ": it belongs to another cluster");
+      }
+      status = CheckRenewalIsAccepted(leg);
+      status = status.ok() ? Change(leg.steps[given++], SignersAfter) : status;
+    }
+    const ProofStep* next = given < leg.steps.size() ? &leg.steps[given] : nullptr;
+    if (status.ok() && next != nullptr && IsAccepted(*next)) {
+      status = Change(leg.steps[given++], SignersAfterRecovery);
+      next = nullptr;
+    }
+    confirming_ = lists_.size() - 1;
+    if (status.ok()) {
+      status = Continue(leg, note, next);
+    }
+    for (std::size_t i = 0; i < leg.steps.size() && status.ok(); ++i) {
+      const ProofStep& step = leg.steps[i];
+      status = i < given ? Status::Ok() : Change(step, SignersAfter);
+      if (status.ok()) {
+        status =
+            CheckBlock(Sha256(step.header), DecodeHeader(step.header)->slot, step.path, head_.head);
+      }
+    }
+    ++leg_;
+    return status;
+  }
+
+  /// All members as of the last head know its signers.
+  Status Finish(std::string_view note) { return Open(note); }
+
+  [[nodiscard]] const SignedHead& head() const { return head_; }
+  [[nodiscard]] const Signers& signers() const { return signers_.signers; }
+  [[nodiscard]] std::vector<ProvenList> TakeLists() { return std::move(lists_); }
+
+ private:
+  [[nodiscard]] bool IsAccepted(const ProofStep& step) const {
+    const Result<BlockHeader> block = DecodeHeader(step.header);
+    return block.ok() && trusted_.recoveries.contains({block->slot, Sha256(step.header)});
+  }
+
+  [[nodiscard]] Status CheckRenewalIsAccepted(const ProofLeg& first) const {
+    const std::optional<Recovery> renewal = RenewalIn(first);
+    if (!renewal || trusted_.recoveries.contains(*renewal)) {
+      return Status::Ok();
+    }
+    return Status::Integrity(
+        "the proof leaves out the changes of keys before slot " + std::to_string(renewal->first) +
+        ". If `cairn key recover` prints the same value for your operator, add --accept-recovery " +
+        FormatRecovery(*renewal) + trusted_.advice);
+  }
+
+  Status Change(const ProofStep& step, decltype(&SignersAfter) signers_after) {
+    const Result<BlockHeader> block = DecodeHeader(step.header);
+    if (!block.ok()) {
+      return block.status();
+    }
+    const Result<ProvenRequest> request = OpenRequest(block.value(), step.request);
+    if (!request.ok()) {
+      return request.status();
+    }
+    if (!request->shown || !NamesSigners(request->request)) {
+      return Status::Integrity("the request " + AtSlot(block->slot) +
+                               " does not say who signs heads");
+    }
+    Result<SignerList> after = signers_after(signers_, block->slot, request->request.value);
+    if (!after.ok()) {
+      return after.status();
+    }
+    signers_ = std::move(after).value();
+    lists_.push_back({block->slot, Sha256(step.header), block->time,
+                      DecodeSigners(request->request.value)->last, signers_.signers,
+                      signers_after == SignersAfterRecovery, IsClosing(block.value()), leg_,
+                      confirming_});
+    return Status::Ok();
+  }
+
+  Status Open(std::string_view note) {
+    Result<SignedHead> head = OpenHead(note, trusted_.cluster_key, signers_.signers);
+    if (!head.ok()) {
+      return head.status();
+    }
+    head_ = std::move(head).value();
+    return CheckQuorum(head_, signers_.signers);
+  }
+
+  /// `next`: the step that would be a recovery, unless there is none or the user has named it.
+  Status Continue(const ProofLeg& leg, std::string_view note, const ProofStep* next) {
+    const Head before = head_.head;
+    if (Status status = Open(note); !status.ok()) {
+      return next == nullptr ? status : WithAdvice(status, *next);
+    }
+    const bool continues =
+        before.size == 0
+            ? leg.path.empty()
+            : before.size < head_.head.size &&
+                  Continues(before.size, before.root, head_.head.size, head_.head.root, leg.path);
+    return continues ? Status::Ok()
+                     : Status::Integrity("the head of " + std::to_string(head_.head.size) +
+                                         " blocks does not continue the one before it");
+  }
+
+  /// Nobody vouches for the list of signers of a recovery.
+  [[nodiscard]] Status WithAdvice(const Status& status, const ProofStep& step) const {
+    if (!IsRecovery(signers_, ValueOf(step))) {
+      return status;
+    }
+    const std::string& header = step.header;
+    const Slot slot = DecodeHeader(header)->slot;
+    if (IsClosing(DecodeHeader(header).value())) {
+      return Status::Integrity(
+          "the cluster was restored to slot " + std::to_string(slot - 1) +
+          ", according to this proof, and no key that you know vouches for that. Later writes are "
+          "lost. If your operator has run `cairn restore` or `cairn recover`, and it has printed "
+          "the same value, add --accept-recovery " +
+          FormatRecovery({slot, Sha256(header)}) + trusted_.advice);
+    }
+    return Status::Integrity(
+        status.message() + "; the block " + AtSlot(slot) +
+        " replaces the keys of the members, as after `cairn recover` or `cairn key recover`: ask "
+        "your operator, and if that is so, add --accept-recovery " +
+        std::to_string(slot) + ":" + Sha256(header).Hex() + trusted_.advice);
+  }
+
+  const Trusted& trusted_;
+  SignerList signers_;
+  SignedHead head_;
+  std::vector<ProvenList> lists_;
+  std::size_t leg_ = 0;
+  std::size_t confirming_ = 0;
+};
+
+void CompareWithRecoveries(const Trusted& trusted, Proven* proven) {
+  for (const auto& [slot, hash] : trusted.recoveries) {
+    // Earlier keys never confirm a closing block, unless they copy it into an invented history.
+    const auto own = std::ranges::find(proven->lists, hash, &ProvenList::hash);
+    const bool is_copied = own != proven->lists.end() && own->shares_block && !own->accepted;
+    if (proven->abandoned == 0 && (is_copied || proven->Lacks(slot, hash))) {
+      proven->abandoned = slot;
+    } else if (proven->superseded == 0 && slot >= proven->head.head.size) {
+      proven->superseded = slot;
+    }
+  }
+}
+
+Status CheckOlder(const OlderRoot& older, const Head& head) {
+  const bool ok = older.size == 0
+                      ? older.root.IsZero() && older.path.empty()
+                      : Continues(older.size, older.root, head.size, head.root, older.path);
+  return ok ? Status::Ok()
+            : Status::Integrity("the history of " + std::to_string(head.size) +
+                                " blocks did not have that root at size " +
+                                std::to_string(older.size));
+}
+
+Result<Proven> WithStatement(const Proof& proof, Proven proven) {
+  if (!proof.statement) {
+    return proven;
+  }
+  Result<Statement> statement = OpenStatement(*proof.statement, proven.head.head, proven.signers);
+  if (!statement.ok()) {
+    return statement.status();
+  }
+  const Question& question = statement->question;
+  const bool fits = proof.request
+                        ? statement->is_outcome() && question.slot == proof.slot &&
+                              question.index == proof.request->index
+                        : !statement->is_outcome() && proof.slot + 1 == proven.head.head.size;
+  if (!fits) {
+    return Status::Integrity("the statement belongs to another request or block");
+  }
+  proven.statement = std::move(statement).value();
+  return proven;
+}
+
+}  // namespace
+
+bool Proven::Lacks(Slot list_slot, const Hash& list_hash) const {
+  const auto next = std::ranges::lower_bound(lists, list_slot, {}, &ProvenList::slot);
+  return list_slot < head.head.size &&
+         (next == lists.end() || (next->hash != list_hash && list_slot > next->previous));
+}
+
+Trusted ClaimedBy(const Proof& proof) {
+  if (proof.legs.empty() || proof.legs.front().steps.empty()) {
+    return {};
+  }
+  const ProofStep& first = proof.legs.front().steps.front();
+  Trusted claimed{OriginOf(Sha256(first.header)), {}};
+  Result<SignerList> founders = DecodeSigners(ValueOf(first));
+  if (!founders.ok()) {
+    return claimed;
+  }
+  // The number of signers matters only until a list regroups them, and so far it is the first one.
+  SignerList before = std::move(founders).value();
+  for (const ProofLeg& leg : proof.legs) {
+    const std::size_t place = &leg == &proof.legs.front() ? 1 : 0;
+    for (std::size_t i = place; i < leg.steps.size(); ++i) {
+      const std::string& header = leg.steps[i].header;
+      const std::string value = ValueOf(leg.steps[i]);
+      if (i == place && IsRecovery(before, value)) {
+        claimed.recoveries.insert({DecodeHeader(header)->slot, Sha256(header)});
+      }
+      const Result<SignerList> named = DecodeSigners(value);
+      before.regrouped = before.regrouped || (named.ok() && named->regrouped);
+    }
+  }
+  return claimed;
+}
+
+std::optional<Recovery> RenewalOf(const Proof& proof) {
+  return proof.legs.empty() ? std::nullopt : RenewalIn(proof.legs.front());
+}
+
+bool HasRegrouping(const Proof& proof) {
+  return std::ranges::any_of(proof.legs, [](const ProofLeg& leg) {
+    return std::ranges::any_of(leg.steps, [](const ProofStep& step) {
+      const Result<Request> request = DecodeRecord(step.request.record);
+      return request.ok() && RegroupsSigners(request.value());
+    });
+  });
+}
+
+std::optional<Slot> RestoredBelow(const Proof& later, const Trusted& accepted, const Proof& earlier,
+                                  const Proven& proven) {
+  const Trusted before = ClaimedBy(earlier);
+  // A wrong clock may have dated the block in the future, but the signers saw it before they signed.
+  const Micros seen = std::min(proven.block.time, (proven.head.Time() + 1) * kSecond);
+  for (const ProofLeg& leg : later.legs) {
+    for (const ProofStep& step : leg.steps) {
+      const BlockHeader block = DecodeHeader(step.header).value();
+      const Recovery recovery{block.slot, Sha256(step.header)};
+      // Two restores may end at one slot. The time tells which one came first.
+      if (accepted.recoveries.contains(recovery) && !before.recoveries.contains(recovery) &&
+          IsClosing(block) && block.slot < proven.head.head.size && block.time > seen) {
+        return block.slot - 1;
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+Result<Proven> CheckProof(const Proof& proof, const Trusted& trusted) {
+  if (proof.legs.empty()) {
+    return Status::Integrity("the proof does not say who signs heads");
+  }
+  Walk walk(trusted);
+  for (const ProofLeg& leg : proof.legs) {
+    const bool last = &leg == &proof.legs.back();
+    if (leg.head.empty() != last) {
+      return Status::Integrity(
+          "the heads of the proof are misplaced: each part but the last needs its own");
+    }
+    if (Status status = walk.Take(leg, last ? proof.head : leg.head); !status.ok()) {
+      return status;
+    }
+  }
+  if (Status status = walk.Finish(proof.head); !status.ok()) {
+    return status;
+  }
+  Result<BlockHeader> block = DecodeHeader(proof.header);
+  if (!block.ok()) {
+    return block.status();
+  }
+  if (block->slot != proof.slot) {
+    return Status::Integrity("the block says that it is " + AtSlot(block->slot) +
+                             ", and the proof puts it at " + std::to_string(proof.slot));
+  }
+  Proven proven{walk.head(), walk.signers(), std::move(block).value(), Sha256(proof.header),
+                {},          proof.older};
+  proven.lists = walk.TakeLists();
+  CompareWithRecoveries(trusted, &proven);
+  Status status = CheckBlock(proven.hash, proof.slot, proof.path, proven.head.head);
+  if (status.ok() && !proof.request) {
+    status = CheckOlder(proof.older, proven.head.head);
+  }
+  if (!status.ok() || !proof.request) {
+    return status.ok() ? WithStatement(proof, std::move(proven)) : status;
+  }
+  Result<ProvenRequest> request = OpenRequest(proven.block, *proof.request);
+  if (!request.ok()) {
+    return request.status();
+  }
+  proven.request = std::move(request).value();
+  return WithStatement(proof, std::move(proven));
+}
+
+}  // namespace cairn::chain

@@ -1,0 +1,145 @@
+#pragma once
+// Statements: the answer to one question about the store, under a head (core/chain/head.h). Each node computes
+// the answer from its own state, and a majority of the head's signers signs it (core/replica/proofs/statements.h).
+//
+//   body     u8 version=1 | u8 kind | outcome, entries or changes
+//   outcome  kind 1: u64 slot | u32 index | u64 revision, 0: no key changed | u32 count, changes
+//   change   u8 1, a put: key | SHA-256 of the value
+//            u8 2, a delete: key
+//            u8 3, several deletes: first key | last key | u64 count
+//   entries  kind 2: from | to | u64 revision | u64 revision of the head | next | u32 count, entries
+//   entry    key | SHA-256 of the value | u64 created | u64 last written | u64 version | u64 lease
+//   changes  kind 3: from | to | u64 last revision | u64 revision of the head | position of the beginning |
+//            position of the next part, zeros: none | u64 skipped after | u32 count, events
+//   position u64 revision | u64 offset
+//   event    u8 1, a put, or 2, a delete | key | u64 revision | u64 time | 16 bytes, author |
+//            for a put: SHA-256 of the value
+//   signed   "cairn-statement/v1\n" | the head's three lines | base64(SHA-256(body)) | "\n"
+//
+// Numbers are little-endian, and a key is preceded by its length as a u32. The entries are all keys from
+// `from` on and before `to` (empty: no end). If `next` is not empty, they end before that key instead.
+// The events are all puts and deletes of such keys, from the beginning to the last revision or the next part.
+// They begin at revision 1, the empty store, only if nothing was pruned or imported.
+
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/common/signers.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
+#include "core/chain/ed25519.h"
+#include "core/chain/head.h"
+
+namespace cairn::chain {
+
+/// The most entries, changes or events in one statement.
+inline constexpr std::size_t kMaxStatedItems = 10'000;
+
+/// A position among the events of a key range. One revision can have more events than fit into a statement.
+struct SpanPosition {
+  Revision revision = 0;
+  std::uint64_t offset = 0;  ///< The number of that revision's events before the position.
+
+  friend auto operator<=>(const SpanPosition&, const SpanPosition&) = default;
+};
+
+struct Question {
+  enum class Kind : std::uint8_t { kOutcome = 1, kEntries = 2, kChanges = 3 };
+  Kind kind = Kind::kOutcome;
+  // kOutcome: the request.
+  Slot slot = 0;
+  std::uint32_t index = 0;
+  // kEntries and kChanges: the range.
+  std::string from = {};
+  std::string to = {};
+  Revision revision = 0;    ///< 0: the revision of the head.
+  bool hash_only = false;   ///< The proof will have no values, so more entries fit. Not signed.
+  SpanPosition begin = {};  ///< kChanges: the span runs from here to `revision`.
+
+  [[nodiscard]] bool Covers(std::string_view key) const {
+    return key >= from && (to.empty() || key < to);
+  }
+  friend bool operator==(const Question&, const Question&) = default;
+};
+
+struct StatedChange {
+  enum class Kind : std::uint8_t { kPut = 1, kDelete = 2, kDeletes = 3 };
+  Kind kind = Kind::kPut;
+  std::string key = {};
+  Hash digest = {};         ///< kPut: of the value.
+  std::string last = {};    ///< kDeletes: `count` keys from `key` to `last` were deleted.
+  std::uint64_t count = 0;  ///< kDeletes.
+
+  friend bool operator==(const StatedChange&, const StatedChange&) = default;
+};
+
+struct StatedEntry {
+  std::string key = {};
+  Hash digest = {};
+  Revision created = 0;
+  Revision revision = 0;
+  std::uint64_t version = 0;
+  std::uint64_t lease = 0;
+
+  friend bool operator==(const StatedEntry&, const StatedEntry&) = default;
+};
+
+struct StatedEvent {
+  bool is_delete = false;
+  std::string key = {};
+  Revision revision = 0;
+  Micros time = 0;  ///< Of the block.
+  Author author = {};
+  Hash digest = {};  ///< Of a put's value.
+
+  friend bool operator==(const StatedEvent&, const StatedEvent&) = default;
+};
+
+struct Statement {
+  Question question = {};  ///< Its revision is 0 only for an outcome.
+  /// For an outcome, the revision that the request has made, or 0. Otherwise that of the head.
+  Revision revision = 0;
+  std::vector<StatedChange> changes = {};
+  std::vector<StatedEntry> entries = {};
+  std::string next = {};
+  std::vector<StatedEvent> events = {};
+  SpanPosition next_position = {};  ///< Where the next part begins. Zeros in the last part.
+  /// The last revision after which a restore or an import skipped revisions of the span, or 0.
+  Revision skipped_after = 0;
+
+  [[nodiscard]] bool is_entries() const { return question.kind == Question::Kind::kEntries; }
+  [[nodiscard]] bool is_changes() const { return question.kind == Question::Kind::kChanges; }
+  [[nodiscard]] bool is_outcome() const { return question.kind == Question::Kind::kOutcome; }
+  friend bool operator==(const Statement&, const Statement&) = default;
+};
+
+/// A statement as a proof file holds it.
+struct SignedStatement {
+  std::string body = {};
+  std::map<NodeId, Signature> signatures = {};
+  /// One for each entry or event, in their order. That of a delete is empty.
+  std::optional<std::vector<std::string>> values = {};
+
+  friend bool operator==(const SignedStatement&, const SignedStatement&) = default;
+};
+
+[[nodiscard]] std::string EncodeStatement(const Statement& statement);
+/// Returns kIntegrity if the bytes are not the body of a statement.
+[[nodiscard]] Result<Statement> DecodeStatement(std::string_view body);
+/// Returns the text that a node signs. `digest` is the SHA-256 of the body.
+[[nodiscard]] std::string TextToSign(const Head& head, const Hash& digest);
+/// Returns the statement if a majority of the signers has signed it under this head, and the values match.
+[[nodiscard]] Result<Statement> OpenStatement(const SignedStatement& stated, const Head& head,
+                                              const Signers& signers);
+
+/// Returns the digest of the value that the statement shows for the key, or nothing if the request has
+/// deleted the key. Returns kNotFound if the request changed no key, or if the key is proven absent.
+/// Returns kIntegrity if the statement does not cover the key, and kUsage for a statement of changes.
+[[nodiscard]] Result<std::optional<Hash>> FindKey(const Statement& statement, std::string_view key);
+
+}  // namespace cairn::chain

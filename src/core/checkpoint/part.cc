@@ -1,0 +1,82 @@
+#include "core/checkpoint/part.h"
+
+#include <string>
+
+#include "base/common/limits.h"
+#include "core/chain/sha256.h"
+
+namespace cairn::checkpoint {
+
+// A row has 45 bytes of lengths, mark and digest at most, and one byte of its own at least.
+static_assert(kMaxPartBytes >= kFullPartBytes * 46 + kMaxRowBytes);
+static_assert(kMaxRowBytes >= kMaxRowKeyBytes + kMaxEncodedBlockBytes);
+static_assert(kMaxRowKeyBytes > kMaxKeyBytes + 9);
+
+bool IsWellFormed(const Row& row) {
+  return !row.key.empty() && row.key.size() <= kMaxRowKeyBytes && row.bytes() <= kMaxRowBytes &&
+         (!row.erased ||
+          (!row.value.empty() && row.value.find_first_not_of('\0') == std::string_view::npos));
+}
+
+void AppendRow(const Row& row, Writer* part) {
+  part->String(row.key).String(row.head).String(row.value).U8(row.erased ? 1 : 0);
+  if (row.erased) {
+    part->Digest(*row.erased);
+  }
+}
+
+void AppendHashed(const Row& row, Writer* hashed) {
+  hashed->String(row.key).String(row.head).U32(static_cast<std::uint32_t>(row.value.size()));
+  if (!row.value.empty()) {
+    hashed->Digest(row.erased ? *row.erased : chain::Sha256(row.value));
+  }
+}
+
+std::optional<Row> TakeRow(Reader* part) {
+  Row row;
+  row.key = part->String();
+  row.head = part->String();
+  row.value = part->String();
+  const std::uint8_t erased = part->U8();
+  if (erased == 1) {
+    row.erased = part->Digest();
+  }
+  if (!part->ok() || erased > 1 || !IsWellFormed(row)) {
+    return std::nullopt;
+  }
+  return row;
+}
+
+Result<std::vector<Row>> ParsePart(std::string_view part) {
+  std::vector<Row> rows;
+  const auto wrong = [&rows](std::string_view how) {
+    return Status::Integrity("row " + std::to_string(rows.size()) + " " + std::string(how));
+  };
+  Reader r(part);
+  std::size_t filled = 0;
+  do {
+    if (filled >= kFullPartBytes) {
+      return wrong("follows the row that fills the part");
+    }
+    const std::optional<Row> row = TakeRow(&r);
+    if (!row) {
+      return wrong("is cut off or malformed");
+    }
+    if (!rows.empty() && row->key <= rows.back().key) {
+      return wrong("is out of order");
+    }
+    filled += row->bytes();
+    rows.push_back(*row);
+  } while (!r.AtEnd());
+  return rows;
+}
+
+Hash HashOfPart(const std::vector<Row>& rows) {
+  Writer hashed;
+  for (const Row& row : rows) {
+    AppendHashed(row, &hashed);
+  }
+  return chain::Sha256(hashed.bytes());
+}
+
+}  // namespace cairn::checkpoint

@@ -1,0 +1,188 @@
+#include "core/engine/calls.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace cairn::engine {
+namespace {
+
+/// For this long after a write that awaits its application, the leader reports decisions to this node at
+/// once. Otherwise a follower learns them from the next block or heartbeat.
+constexpr Micros kExpectWritesFor = 60 * kSecond;
+
+bool ReadsTheStore(const api::CallBody& call) {
+  return std::holds_alternative<api::Read>(call) || std::holds_alternative<api::StaleRead>(call) ||
+         std::holds_alternative<api::RangeCall>(call);
+}
+
+/// Whether a node answers the call from its own data, which get old once it is removed. So does the slot
+/// of a Welcome: a session that began there would count as forgotten at the members.
+bool NeedsAMember(const api::CallBody& call) {
+  return std::holds_alternative<api::Hello>(call) || std::holds_alternative<api::StaleRead>(call) ||
+         std::holds_alternative<api::RangeCall>(call) ||
+         std::holds_alternative<api::ReceiptCall>(call) ||
+         std::holds_alternative<api::BackupCall>(call);
+}
+
+/// Whether the replica keeps the call until there is a leader, so that it could outlast the forming of a
+/// cluster.
+bool AwaitsALeader(const api::CallBody& call) {
+  const auto* const range = std::get_if<api::RangeCall>(&call);
+  return std::holds_alternative<api::Write>(call) || std::holds_alternative<api::Read>(call) ||
+         std::holds_alternative<api::LeaseCall>(call) ||
+         std::holds_alternative<api::ManageCall>(call) ||
+         std::holds_alternative<api::HeadCall>(call) || (range != nullptr && !range->stale);
+}
+
+/// Whether the caller will probably read what the next changes replace: previous values, the result of a
+/// transaction, or further pages of a list.
+bool LeadsToRecentReads(const door::InboundCall& call) {
+  if (const auto* const range = std::get_if<api::RangeCall>(&call.body)) {
+    return range->with_previous || (!call.needs_authors && range->limit > 1);
+  }
+  const auto* const write = std::get_if<api::Write>(&call.body);
+  return !call.needs_authors && write != nullptr && write->request.op == Op::kTxn;
+}
+
+}  // namespace
+
+void Calls::Take(door::InboundCall&& call) {
+  door::Door& door = *env_->door;
+  if ((NeedsAMember(call.body) && replica_->removed() != 0) ||
+      (call.may_be_astray && AwaitsALeader(call.body))) {
+    door.Reply(
+        call.address,
+        api::Answer{Code::kUnavailable, replica_->Report().words, 0, {}, replica_->LeaderHint()});
+    return;
+  }
+  if (LeadsToRecentReads(call)) {
+    reads_.ExpectRecentReads();
+  }
+  if (auto* const write = std::get_if<api::Write>(&call.body)) {
+    replica_->Submit(Begin(call, RequestKind::kWrite), std::move(write->request));
+  } else if (std::holds_alternative<api::Read>(call.body) && door.HasRoom(call.address) &&
+             !env_->machine->paused()) {
+    BeginGet(call);
+  } else {
+    door.Owe(std::move(call));
+  }
+}
+
+replica::Token Calls::Begin(const door::InboundCall& call, RequestKind kind) {
+  const Micros now = env_->clock->Now();
+  const auto* const manage = std::get_if<api::ManageCall>(&call.body);
+  const bool awaits_apply = call.awaits_apply && (kind == RequestKind::kWrite ||
+                                                  (manage != nullptr && manage->changes_members()));
+  expects_writes_until_ = awaits_apply ? now + kExpectWritesFor : expects_writes_until_;
+  return open_.emplace(NewToken(), OpenRequest{call.address, kind, now, awaits_apply}).first->first;
+}
+
+void Calls::BeginGet(door::InboundCall& call) {
+  std::string& key = std::get<api::Read>(call.body).key;
+  // The current value shows how much space the reply will need.
+  env_->door->Await(&call.address, kSmallReply + env_->machine->store().SizeOf(key));
+  replica_->Read(Begin(call, RequestKind::kRead), std::move(key), call.author());
+}
+
+bool Calls::Answer(replica::LocalAnswer answer) {
+  const auto request = open_.extract(answer.token);
+  if (request.empty()) {
+    return reads_.TakeReadPoint(answer);
+  }
+  const OpenRequest& open = request.mapped();
+  hooks_.answered(open, &answer.answer);
+  if (open.awaits_apply && answer.answer.slot > env_->machine->applied()) {
+    held_.Hold(open.from, std::move(answer.answer), env_->clock->Now());
+  } else {
+    env_->door->Reply(open.from, std::move(answer.answer));
+  }
+  return true;
+}
+
+void Calls::EndTurn() {
+  door::Door& door = *env_->door;
+  const Micros now = env_->clock->Now();
+  if (now < expects_writes_until_ || watches_.size() > 0) {
+    replica_->NoteWatched();
+  }
+  if (!held_.empty()) {
+    const bool is_disk_full = replica_->LeaderHint() != 0 && !replica_->Learns();
+    held_.Release(is_disk_full ? ~Slot{0} : env_->machine->applied(), now);
+  }
+  reads_.Work(now);
+  if (!env_->machine->paused()) {
+    for (door::InboundCall& call : std::exchange(paused_, {})) {
+      door.Owe(std::move(call));
+    }
+  }
+  // Each kind of work has its own time limit, so that an index that takes minutes delays no other call.
+  const TimeIsUp history_limit = env_->clock->Limit(kQuestionsTime / 2);
+  watches_.Work(now, history_limit);
+  index_.Work(now, history_limit);
+  hooks_.prove(env_->clock->Limit(kQuestionsTime / 2));
+  if (door.OwesNow()) {
+    const TimeIsUp time_is_up = env_->clock->Limit(kQuestionsTime / 2);
+    door.Pay([&](door::InboundCall& call) { return Serve(call, time_is_up); }, time_is_up);
+    reads_.RequestReadPoints([this](const Author& author) {
+      replica_->FindReadPoint(next_token_, author);
+      return NewToken();
+    });
+  }
+  door.Flush();
+}
+
+void Calls::WorkAhead() {
+  const Micros began = env_->clock->Now();
+  // A watch that falls behind needs the index, and an index below the base must free its space.
+  if (ahead_.IsDue(began) && (replica_->IsIdle() || watches_.size() > 0 || index_.IsSeeding())) {
+    index_.WorkAhead(env_->clock->Limit(kAheadTime));
+    ahead_.Took(began, env_->clock->Now());
+  }
+}
+
+std::size_t Calls::Serve(door::InboundCall& call, const TimeIsUp& time_is_up) {
+  if (env_->machine->paused() && ReadsTheStore(call.body)) {
+    paused_.push_back(std::move(call));
+    return 0;
+  }
+  if (const auto* const range = std::get_if<api::RangeCall>(&call.body)) {
+    return range->view == api::View::kChanges && range->transaction.empty()
+               ? watches_.Serve(call, replica_->Learns(), time_is_up)
+               : reads_.Serve(call, replica_->LeaderHint(), time_is_up);
+  }
+  if (std::holds_alternative<api::StaleRead>(call.body)) {
+    return ServeStaleGet(call);
+  }
+  if (std::holds_alternative<api::Read>(call.body)) {
+    BeginGet(call);
+  } else if (const auto* const lease = std::get_if<api::LeaseCall>(&call.body)) {
+    replica_->AskLease(Begin(call, RequestKind::kLease), *lease, call.author());
+  } else if (const auto* const manage = std::get_if<api::ManageCall>(&call.body)) {
+    replica_->Manage(Begin(call, RequestKind::kRead), *manage, call.author());
+  } else {
+    return hooks_.serve(call);
+  }
+  return kSmallReply;
+}
+
+std::size_t Calls::ServeStaleGet(const door::InboundCall& call) {
+  const kv::StateMachine& machine = *env_->machine;
+  api::Answer answer{Code::kOk,         {}, machine.applied(), {}, replica_->LeaderHint(),
+                     machine.revision()};
+  if (auto entry = machine.store().GetLatest(std::get<api::StaleRead>(call.body).key)) {
+    answer.value = std::move(entry->value);
+  } else {
+    answer.code = Code::kNotFound;
+    answer.message = "there is no such key at node " + std::to_string(env_->node);
+  }
+  const std::size_t bytes = kSmallReply + answer.value.size();
+  env_->door->Reply(call.address, std::move(answer));
+  return bytes;
+}
+
+std::size_t Calls::CountOpenWrites() const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      open_, [](const auto& request) { return request.second.kind == RequestKind::kWrite; }));
+}
+
+}  // namespace cairn::engine

@@ -1,0 +1,253 @@
+#include "core/engine/index_keeper.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/common/check.h"
+#include "base/text/text.h"
+
+namespace cairn::engine {
+namespace {
+
+/// After this time, a call that waits for the index gets an error that reports the progress.
+constexpr Micros kIndexTimeout = 2 * kSecond;
+/// The base waits for the index this long after a call has needed it, or each move would restart the seeding.
+constexpr Micros kIndexNeededFor = 600 * kSecond;
+constexpr Micros kIndexCurrentFor = 5 * kSecond;
+constexpr Micros kIndexPollInterval = kSecond / 20;
+/// An index that lags by so many revisions defers the merges of its files until it has caught up: each file
+/// spans all keys, so each merge rewrites the whole index.
+constexpr Revision kManyRevisions = 25'000;
+/// The sweep takes one step for so many new revisions, or the garbage could grow faster than it is removed.
+constexpr Revision kRevisionsPerSweep = kv::kSweptRows / 4;
+
+}  // namespace
+
+Status IndexKeeper::Open() {
+  if (env_->storage->IsReclaimingIndex()) {
+    return Status::Unavailable(
+        "this node is deleting its old index of versions: ask again in a moment");
+  }
+  Status status = OpenStored();
+  if (status.code() == Code::kIntegrity) {
+    status = env_->storage->DiscardIndex();
+    return status.ok() ? OpenStored() : status;
+  }
+  return status;
+}
+
+Status IndexKeeper::OpenStored() {
+  Storage* const storage = env_->storage;
+  const Result<kv::Table*> table = storage->OpenIndex();
+  if (!table.ok()) {
+    return table.status();
+  }
+  if (!kv::VersionIndex::IsKnown(*table.value())) {
+    return Status::Integrity("the index of versions has an unknown format");
+  }
+  kv::VersionIndex index(table.value(), env_->sizes.filter_bits);
+  const Slot base = storage->Base().slot;
+  bool fits = index.floor() <= base && index.slot() <= env_->machine->applied();
+  if (fits && index.slot() > 0 && index.slot() >= base) {  // Seeding replaces a lower index.
+    const Result<BlockPtr> block = storage->ReadBlock(index.slot());
+    if (block.status().code() == Code::kOther) {
+      return block.status();
+    }
+    fits = block.ok() && block.value()->hash == index.hash();
+  }
+  if (!fits) {
+    return Status::Integrity("the index of versions does not match the chain");
+  }
+  reclaimed_for_ = 0;  // The last process run may have ended before the files had shrunk.
+  table_ = table.value();
+  history_.emplace(env_->machine, &index_.emplace(std::move(index)),
+                   std::bind_front(&Storage::ReadBlock, storage),
+                   std::bind_front(&Storage::ReadBlockBytes, storage));
+  history_->SetBase(storage->Base());
+  return Status::Ok();
+}
+
+Result<api::RangePart> IndexKeeper::Read(const api::RangeCall& range, const kv::PartLimits& limits,
+                                         const TimeIsUp& time_is_up) {
+  if (Status opened = index_ ? Status::Ok() : Open(); !opened.ok()) {
+    return opened;
+  }
+  CAIRN_CHECK(base_slot() == env_->storage->Base().slot, "Work has followed the base");
+  const Micros now = env_->clock->Now();
+  Result<api::RangePart> part = history_->Read(range, limits);
+  const bool lags = Lags(part.status());
+  // Previous values that have needed the index once will probably need it again.
+  if (range.with_previous && (lags || now < current_until_)) {
+    KeepCurrent();
+  }
+  if (!lags) {
+    return part;
+  }
+  needed_until_ = now + kIndexNeededFor;
+  // While other calls wait, only Work extends the index, so a turn's cost does not grow with their number.
+  if (waiting_.empty() && CatchUp(time_is_up)) {
+    return history_->Read(range, limits);
+  }
+  // A watch may still succeed without an index that can't read its next block.
+  return range.view == api::View::kChanges ? part.status() : LagError();
+}
+
+void IndexKeeper::KeepCurrent() { current_until_ = env_->clock->Now() + kIndexCurrentFor; }
+
+bool IndexKeeper::Lags(const Status& read) const {
+  return read.code() == Code::kUnavailable && index_ && index_->slot() < env_->machine->applied();
+}
+
+std::size_t IndexKeeper::WaitOrRefuse(door::InboundCall& call, const Status& error) {
+  if (!Lags(error)) {
+    return replies_->Refuse(call, error);
+  }
+  if (replies_->BeginWait(call)) {
+    waiting_.push_back({std::move(call), env_->clock->Now() + kIndexTimeout});
+  }
+  return kSmallReply;
+}
+
+void IndexKeeper::Work(Micros now, const TimeIsUp& time_is_up) {
+  const kv::Base& base = env_->storage->Base();
+  if (!index_) {
+    if (reclaimed_for_ != base.slot && !env_->storage->IsReclaimingIndex()) {
+      reclaimed_for_ = base.slot;
+      env_->storage->DeleteIndex();
+    }
+    return;
+  }
+  read_error_ = Status::Ok();
+  needed_until_ = now < needed_until_ ? needed_until_ : 0;
+  if (base_slot() != base.slot) {
+    history_->SetBase(base);
+  }
+  Prune(time_is_up);
+  if ((!waiting_.empty() || now < current_until_ || DelaysBase()) && CatchUp(time_is_up)) {
+    for (Waiting& waiting : std::exchange(waiting_, {})) {
+      replies_->EndWait(std::move(waiting.call));
+    }
+  }
+  if (now >= next_poll_) {
+    next_poll_ = now + kIndexPollInterval;
+    PollWaiting(now);
+  }
+}
+
+void IndexKeeper::WorkAhead(const TimeIsUp& time_is_up) {
+  for (bool more = index_ && CatchUp(time_is_up); more;) {
+    more = SweepOnce() && !time_is_up();
+  }
+}
+
+bool IndexKeeper::CatchUp(const TimeIsUp& time_is_up) {
+  const kv::StateMachine& machine = *env_->machine;
+  if (index_->revision() + kManyRevisions < machine.revision() &&
+      !std::exchange(defers_merges_, true)) {
+    env_->storage->DeferIndexMerges(true);
+  }
+  for (bool more = true; more && index_->slot() < machine.applied() && !table_->MayWait();) {
+    read_error_ = Extend();
+    more = read_error_.ok() && !time_is_up();
+  }
+  const bool has_caught_up = index_->slot() == machine.applied();
+  if (has_caught_up && std::exchange(defers_merges_, false)) {
+    env_->storage->DeferIndexMerges(false);
+  }
+  return has_caught_up;
+}
+
+Status IndexKeeper::Extend() {
+  const Result<BlockPtr> block =
+      env_->storage->ReadBlock(std::max(index_->slot() + 1, base_slot()));
+  if (!block.ok()) {
+    return block.status();
+  }
+  if (index_->slot() < base_slot()) {
+    return index_->Seed(history_->base(), block.value()->hash, 4 * env_->sizes.swept_rows);
+  }
+  index_->AddSome(*block.value(), *env_->machine);
+  return Status::Ok();
+}
+
+bool IndexKeeper::SweepOnce() {
+  // If the base moves during each pass, the next pass would always begin before the files shrink.
+  if (!IsSweeping() || IsSeeding() || IsReclaimDue() || table_->MayWait()) {
+    return false;
+  }
+  index_->Sweep(base_slot(), env_->sizes.swept_rows);
+  return true;
+}
+
+void IndexKeeper::Prune(const TimeIsUp& time_is_up) {
+  while (SweepOnce() && (swept_up_to_ += kRevisionsPerSweep) < index_->revision() &&
+         !time_is_up()) {
+  }
+  swept_up_to_ = IsSweeping() ? std::min(swept_up_to_, index_->revision()) : index_->revision();
+  if (IsReclaimDue()) {
+    reclaimed_for_ = index_->floor();
+    env_->storage->ShrinkIndex();
+  }
+}
+
+bool IndexKeeper::IsReclaimDue() const {
+  return index_->floor() > reclaimed_for_ && index_->IsSwept(index_->floor()) &&
+         !env_->storage->IsReclaimingIndex();
+}
+
+bool IndexKeeper::IsSweeping() const {
+  return index_ && !index_->IsSwept(base_slot()) && read_error_.ok();
+}
+
+bool IndexKeeper::IsReclaiming() const {
+  return reclaimed_for_ != env_->storage->Base().slot || env_->storage->IsReclaimingIndex();
+}
+
+Slot IndexKeeper::HighestBase() const {
+  // An index that can't read its base must not delay the next base, which may repair it.
+  return needed_until_ != 0 && read_error_.ok() ? index_->slot() : ~Slot{0};
+}
+
+bool IndexKeeper::DelaysBase() const {
+  return HighestBase() < env_->machine->retention().agreed.slot;
+}
+
+void IndexKeeper::PollWaiting(Micros now) {
+  const api::RangeCall* newest_watch = nullptr;
+  for (Waiting& waiting : waiting_) {
+    const api::RangeCall& range = RangeOf(waiting.call);
+    if (range.view == api::View::kChanges &&
+        (newest_watch == nullptr || range.revision > newest_watch->revision)) {
+      newest_watch = &range;
+    }
+  }
+  // Each attempt loads more blocks, so a watch of recent changes soon succeeds without the index.
+  const bool retries_watches =
+      newest_watch != nullptr && !env_->machine->paused() && history_->Read(*newest_watch).ok();
+  for (Waiting& waiting : std::exchange(waiting_, {})) {
+    const bool is_watch = RangeOf(waiting.call).view == api::View::kChanges;
+    if (is_watch && retries_watches) {
+      replies_->EndWait(std::move(waiting.call));
+    } else if (now >= waiting.deadline || (!is_watch && !read_error_.ok())) {
+      replies_->EndWait(std::move(waiting.call), LagError());
+    } else {
+      waiting_.push_back(std::move(waiting));
+    }
+  }
+}
+
+Status IndexKeeper::LagError() const {
+  if (!read_error_.ok()) {
+    return read_error_;
+  }
+  const std::string progress =
+      index_->slot() < base_slot()
+          ? "it is reading the checkpoint of slot " + text::CountText(base_slot())
+          : text::CountText(index_->slot()) + " of " + text::CountText(env_->machine->applied()) +
+                " blocks";
+  return Status::Unavailable(
+      "node " + std::to_string(env_->node) + " is building its index of versions: " + progress +
+      "; on a large store that takes minutes, so retry with a longer timeout");
+}
+
+}  // namespace cairn::engine

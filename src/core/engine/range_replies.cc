@@ -1,0 +1,63 @@
+#include "core/engine/range_replies.h"
+
+#include <utility>
+
+#include "core/kv/readable.h"
+
+namespace cairn::engine {
+
+kv::PartLimits RangeReplies::LimitsFor(const door::InboundCall& call) const {
+  const auto& range = std::get<api::RangeCall>(call.body);
+  kv::PartLimits limits = env_->sizes.part;
+  // Each part waits for a turn of the loop, so small parts fall behind busy writers.
+  if (call.takes_large_parts && (range.counts_rest || range.with_previous)) {
+    limits.bytes = door::kLargePartBytes;
+    limits.block_bytes = 2 * door::kLargePartBytes;
+  }
+  return limits;
+}
+
+std::size_t RangeReplies::Send(const door::InboundCall& call, api::RangePart part) {
+  std::size_t bytes = kSmallReply;
+  for (const auto* entries : {&part.entries, &part.previous}) {
+    for (const api::Entry& entry : *entries) {
+      bytes += kSmallReply + entry.key.size() + entry.value.size();
+    }
+  }
+  env_->door->HandOver(call.address, std::move(part));
+  return bytes;
+}
+
+std::size_t RangeReplies::Refuse(const door::InboundCall& call, const Status& error) {
+  api::Answer answer{error.code(), error.message(), 0, {}};
+  if (error.code() == Code::kCompacted) {
+    answer.revision = kv::FirstReadable(*env_->machine, env_->storage->Base(),
+                                        std::get<api::RangeCall>(call.body));
+  } else if ((error.code() == Code::kIntegrity || error.code() == Code::kOther) &&
+             env_->machine->incarnations().size() > 1) {
+    answer.code = Code::kUnavailable;  // Another node can read what this disk does not return.
+  }
+  env_->door->Reply(call.address, std::move(answer));
+  return kSmallReply;
+}
+
+bool RangeReplies::BeginWait(const door::InboundCall& call) {
+  if (!waiting_.Allows(call.caller.get())) {
+    Refuse(call, Status::Unavailable("too many clients wait at this node for changes: ask another "
+                                     "one, or again in a moment"));
+    return false;
+  }
+  waiting_.Take(call.caller.get());
+  return true;
+}
+
+void RangeReplies::EndWait(door::InboundCall call, const Status& error) {
+  waiting_.Release(call.caller.get());
+  if (error.ok()) {
+    env_->door->Owe(std::move(call));
+  } else {
+    Refuse(call, error);
+  }
+}
+
+}  // namespace cairn::engine

@@ -1,0 +1,38 @@
+#pragma once
+// Sends the replies to range calls, and bounds the number of calls that wait for a change or for the index.
+
+#include "core/engine/environment.h"
+#include "node/door/budget.h"
+
+namespace cairn::engine {
+
+/// The size of a reply without entries, and of an entry without its key and value, rounded up.
+inline constexpr std::size_t kSmallReply = 256;
+
+/// Requires: the call is an api::RangeCall, here and in all functions below.
+[[nodiscard]] inline api::RangeCall& RangeOf(door::InboundCall& call) {
+  return std::get<api::RangeCall>(call.body);
+}
+
+class RangeReplies {
+ public:
+  explicit RangeReplies(const Environment* env) : env_(env) {}
+
+  /// Returns the limits for one part of the reply.
+  [[nodiscard]] kv::PartLimits LimitsFor(const door::InboundCall& call) const;
+  /// Sends the part, and returns its approximate size.
+  std::size_t Send(const door::InboundCall& call, api::RangePart part);
+  /// Sends the error, and returns its approximate size.
+  std::size_t Refuse(const door::InboundCall& call, const Status& error);
+
+  /// Counts the call as waiting. If too many calls wait, it refuses the call and returns false.
+  [[nodiscard]] bool BeginWait(const door::InboundCall& call);
+  /// Ends the wait. The call gets the error, or else it is queued to be served again.
+  void EndWait(door::InboundCall call, const Status& error = Status::Ok());
+
+ private:
+  const Environment* env_;
+  door::Budget waiting_{20'000};  // Each call may hold two keys.
+};
+
+}  // namespace cairn::engine

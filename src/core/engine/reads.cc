@@ -1,0 +1,227 @@
+#include "core/engine/reads.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/common/check.h"
+#include "core/engine/visible_range.h"
+#include "core/kv/range.h"
+#include "core/kv/readable.h"
+
+namespace cairn::engine {
+namespace {
+
+/// If the node has not applied a read point after this time, the client asks another node.
+constexpr Micros kReadPointTimeout = 2 * kSecond;
+/// A client repeats a declined proof within the first time, and fetches its next part within the second.
+constexpr Micros kProofRetryTime = 5 * kSecond;
+constexpr Micros kProofPartTime = 60 * kSecond;
+constexpr std::size_t kMaxDeclined = 64;
+
+bool IsOneKey(const api::RangeCall& range) { return range.to == api::KeyAfter(range.from); }
+
+}  // namespace
+
+std::size_t Reads::Serve(door::InboundCall& call, NodeId leader, const TimeIsUp& time_is_up) {
+  if (api::NeedsReadPoint(RangeOf(call), env_->machine->revision())) {
+    new_[call.author()].push_back(std::move(call));
+    return kSmallReply;
+  }
+  if (!RangeOf(call).transaction.empty()) {
+    return ServeTransaction(call, leader);
+  }
+  if (!kv::PrepareRange(*env_->machine, RangeOf(call))) {
+    env_->door->Owe(std::move(call));
+    return kMaxRangeBytes;
+  }
+  const VisibleRange visible(call);
+  const api::RangeCall& range = visible.range();
+  // Only the index has the times and authors of replaced values. A list that did not begin in this node's
+  // index can continue without them.
+  const bool continues_here = range.goes_on && !index_->HasReached(range.revision);
+  const bool may_rewind = !call.needs_authors || continues_here;
+  if (auto part = ReadRecent(range, may_rewind, replies_->LimitsFor(call))) {
+    return replies_->Send(call, visible.Continued(*std::move(part)));
+  }
+  Result<api::RangePart> part = counts_.Read(range, range.revision, [&](const api::RangeCall& one) {
+    return index_->Read(one, env_->sizes.part, time_is_up);
+  });
+  return part.ok() ? replies_->Send(call, visible.Continued(std::move(part).value()))
+                   : index_->WaitOrRefuse(call, part.status());
+}
+
+std::size_t Reads::ServeTransaction(door::InboundCall& call, NodeId leader) {
+  bool is_cut = false;
+  api::Answer answer = kv::ReadTransaction(env_->machine, RangeOf(call).transaction, &is_cut);
+  answer.leader = leader;
+  env_->door->Reply(call.address, std::move(answer));
+  if (RangeOf(call).goes_on && is_cut) {
+    // An empty read keeps this state, from which the caller reads the missing entries.
+    (void)ReadPresent({.from = "-", .to = "-", .goes_on = true}, {});
+  }
+  return kMaxTxnResultBytes;
+}
+
+std::optional<api::RangePart> Reads::ReadRecent(const api::RangeCall& range, bool may_rewind,
+                                                const kv::PartLimits& limits) {
+  const kv::StateMachine& machine = *env_->machine;
+  CAIRN_CHECK(!machine.paused(), "no read sees a half-applied block");
+  const bool is_at = range.view == api::View::kAt;
+  if (range.view == api::View::kPresent || (is_at && range.revision == machine.revision())) {
+    return ReadPresent(range, limits);
+  }
+  if (!is_at || range.revision > machine.revision() ||
+      !kv::CheckReadable(machine, env_->storage->Base(), range).ok()) {
+    return std::nullopt;
+  }
+  may_rewind = may_rewind && range.lease == 0;
+  const bool is_page = range.goes_on || range.counts_rest;
+  Snapshots::Snapshot* kept = is_page ? snapshots_.Find(range.revision) : nullptr;
+  if (kept == nullptr && may_rewind && IsOneKey(range)) {
+    return RewindKey(range, limits);
+  }
+  if (kept == nullptr && may_rewind && is_page) {
+    kept = snapshots_.Keep(range.revision);
+  }
+  if (kept == nullptr || (kept->rewound != nullptr && range.lease != 0)) {
+    return std::nullopt;
+  }
+  api::RangePart part =
+      ReadTable(kept->rewound != nullptr ? *kept->rewound : *kept->state, range, limits);
+  kept->last_read = env_->clock->Now();
+  kept->is_spare = part.next.empty();
+  return part;
+}
+
+api::RangePart Reads::ReadPresent(const api::RangeCall& range, const kv::PartLimits& limits) {
+  const kv::StateMachine& machine = *env_->machine;
+  const auto read = [&](const api::RangeCall& one) { return kv::ReadRange(machine, one, limits); };
+  api::RangePart part = counts_.Read(range, machine.revision(), read).value();
+  Snapshots::Snapshot* kept = snapshots_.Find(machine.revision());
+  if (kept == nullptr && (!part.next.empty() || range.goes_on)) {
+    kept = snapshots_.Keep(machine.revision());
+  }
+  if (kept != nullptr) {
+    kept->last_read = env_->clock->Now();
+    kept->is_spare = part.next.empty();
+  }
+  return part;
+}
+
+api::RangePart Reads::ReadTable(const kv::TableView& table, const api::RangeCall& range,
+                                const kv::PartLimits& limits) {
+  const kv::ReadPoint at{env_->machine->applied(), range.revision, env_->machine->compacted()};
+  const auto read = [&](const api::RangeCall& one) {
+    return kv::ReadRange(table, at, one, limits);
+  };
+  return counts_.Read(range, range.revision, read).value();
+}
+
+std::optional<api::RangePart> Reads::RewindKey(const api::RangeCall& range,
+                                               const kv::PartLimits& limits) {
+  const kv::Store& store = env_->machine->store();
+  // A key that has not been put since needs no undo log.
+  const std::optional<kv::RecordHead> head = store.GetHead(range.from);
+  auto changed = head && head->revision <= range.revision
+                     ? kv::UndoLog::Changed()
+                     : store.undo_log().ChangedSince(range.revision, kv::kEntryPrefix + range.from);
+  if (!changed) {
+    return std::nullopt;
+  }
+  return ReadTable(kv::RewoundTable(&store.table(), *std::move(changed)), range, limits);
+}
+
+replica::StatementSources Reads::ForStatements(const TimeIsUp& time_is_up) {
+  replica::StatementSources sources;
+  sources.base = env_->storage->Base();
+  sources.block = std::bind_front(&Storage::ReadBlock, env_->storage);
+  sources.recent = [this](api::RangeCall range) {
+    // The next statement may continue a range. The caller has checked for compactions.
+    range.goes_on = !IsOneKey(range) || range.revision < env_->machine->revision();
+    auto part = ReadRecent(range, /*may_rewind=*/true, env_->sizes.part);
+    if (auto* const kept = snapshots_.Find(range.revision); kept != nullptr && !kept->is_spare) {
+      kept->timeout = kProofPartTime;
+    }
+    return part;
+  };
+  sources.prefers_newer_head = std::bind_front(&Reads::PrefersNewerHead, this);
+  sources.past = [this, &time_is_up](const api::RangeCall& range) {
+    index_->KeepCurrent();
+    return index_->Read(range, env_->sizes.part, time_is_up);
+  };
+  return sources;
+}
+
+bool Reads::PrefersNewerHead(const api::RangeCall& range, bool is_of_the_head) {
+  const Micros now = env_->clock->Now();
+  std::erase_if(declined_, [now](const Declined& declined) { return now >= declined.until; });
+  if (!is_of_the_head) {
+    // The other nodes have signed the first part of this range, so they also sign its later parts.
+    return !index_->HasReached(range.revision) &&
+           std::ranges::any_of(declined_, [&](const Declined& first) {
+             return first.range.revision == range.revision && first.range.to == range.to &&
+                    first.range.from < range.from;
+           });
+  }
+  ExpectRecentReads(kProofRetryTime);
+  if (range.revision < undo_since_ && declined_.size() < kMaxDeclined) {
+    declined_.push_back({range, now + kProofPartTime});
+  }
+  return range.revision < undo_since_;
+}
+
+void Reads::ExpectRecentReads(Micros time) {
+  if (std::exchange(undo_until_, std::max(undo_until_, env_->clock->Now() + time)) == 0) {
+    undo_since_ = env_->machine->revision();
+    env_->machine->SetUndoLimit(env_->sizes.undo_bytes);
+  }
+}
+
+void Reads::RequestReadPoints(const std::function<replica::Token(const Author&)>& request) {
+  for (auto& [author, calls] : new_) {
+    requested_.emplace(request(author), std::move(calls));
+  }
+  new_.clear();
+}
+
+bool Reads::TakeReadPoint(const replica::LocalAnswer& answer) {
+  auto requested = requested_.extract(answer.token);
+  if (requested.empty()) {
+    return false;
+  }
+  const Micros deadline = env_->clock->Now() + kReadPointTimeout;
+  for (door::InboundCall& call : requested.mapped()) {
+    if (answer.answer.code == Code::kOk) {
+      waiting_.push_back({std::move(call), answer.answer.slot, deadline});
+    } else {
+      env_->door->Reply(call.address, answer.answer);
+    }
+  }
+  return true;
+}
+
+void Reads::Work(Micros now) {
+  snapshots_.Expire(now);
+  if (undo_until_ != 0 && now >= undo_until_) {
+    undo_until_ = 0;
+    env_->machine->SetUndoLimit(0);
+  }
+  const Slot applied = env_->machine->applied();
+  std::erase_if(waiting_, [&](Waiting& waiting) {
+    if (applied >= waiting.read_point) {
+      RangeOf(waiting.call).stale = true;  // The local state is new enough.
+      env_->door->Owe(std::move(waiting.call));
+      return true;
+    }
+    if (now >= waiting.deadline) {
+      const char* const message =
+          "this node has not yet caught up with the others: ask another one, or try again in a "
+          "moment";
+      env_->door->Reply(waiting.call.address,
+                        api::Answer{Code::kUnavailable, message, applied, {}});
+    }
+    return now >= waiting.deadline;
+  });
+}
+
+}  // namespace cairn::engine

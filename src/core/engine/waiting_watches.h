@@ -1,0 +1,58 @@
+#pragma once
+// The watches that wait at a node for a change, indexed by key range, by deadline and by call.
+//
+// Adding or removing a watch takes O(log n) comparisons of keys, and so does a search that finds nothing.
+// The keys of a watch are stored once, however the ranges overlap.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string_view>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "node/door/door.h"
+
+namespace cairn::engine {
+
+class WaitingWatches {
+ public:
+  using Calls = std::vector<door::InboundCall>;
+
+  WaitingWatches();
+  ~WaitingWatches();
+  WaitingWatches(const WaitingWatches&) = delete;
+  WaitingWatches& operator=(const WaitingWatches&) = delete;
+
+  /// Requires: the body of the call is an api::RangeCall.
+  void Add(door::InboundCall call, Micros deadline);
+
+  /// Removes and returns the watches whose ranges overlap the keys from `first` to `last`, inclusive.
+  [[nodiscard]] Calls TakeOverlapping(std::string_view first, std::string_view last);
+  /// Removes and returns the watches whose deadline is `now` or earlier, the earliest first.
+  [[nodiscard]] Calls TakeDue(Micros now);
+  /// Removes and returns the watch with this address, if there is one. If a client uses one call id for
+  /// several open watches, this function may miss them; the other functions still find them.
+  [[nodiscard]] Calls TakeCall(const door::ReturnAddress& address);
+  /// Removes and returns all watches.
+  [[nodiscard]] Calls TakeAll();
+
+  [[nodiscard]] std::size_t size() const { return by_deadline_.size(); }
+  [[nodiscard]] bool empty() const { return by_deadline_.empty(); }
+
+ private:
+  using Id = std::pair<Micros, std::uint64_t>;                           // deadline, serial number
+  using CallId = std::tuple<std::size_t, std::uint64_t, std::uint64_t>;  // door, connection, call
+  class RangeTree;
+
+  door::InboundCall Take(Id id);
+
+  std::map<Id, door::InboundCall> by_deadline_;
+  std::map<CallId, Id> by_call_;
+  std::unique_ptr<RangeTree> by_range_;  // Holds views of the keys in by_deadline_.
+  std::uint64_t next_serial_ = 0;
+};
+
+}  // namespace cairn::engine

@@ -1,0 +1,119 @@
+#include "core/engine/watches.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/common/check.h"
+
+namespace cairn::engine {
+namespace {
+
+/// New blocks are decoded for this long after a watch's call, because its client will call again.
+constexpr Micros kFollowFor = 5 * kSecond;
+
+}  // namespace
+
+std::size_t Watches::Serve(door::InboundCall& call, bool gets_changes, const TimeIsUp& time_is_up) {
+  api::RangeCall& range = RangeOf(call);
+  const Revision seen = call.seen_by_client.value_or(range.revision + (range.place > 0 ? 1 : 0));
+  // A waiting watch may have moved into revisions that a restore then puts in doubt. It can continue
+  // if its client has seen none of them.
+  if (const kv::Skip* const skip = env_->machine->skips().Doubting(range.revision);
+      skip != nullptr && seen <= skip->sure) {
+    range.revision = skip->sure;
+  }
+  Result<api::RangePart> part = index_->Read(range, replies_->LimitsFor(call), time_is_up);
+  if (!part.ok()) {
+    return index_->WaitOrRefuse(call, part.status());
+  }
+  const Micros now = env_->clock->Now();
+  follows_until_ = now + kFollowFor;
+  const bool is_up_to_date = part->entries.empty() && part->revision >= env_->machine->revision();
+  if (is_up_to_date && range.wait_ms > 0) {
+    call.seen_by_client = seen;
+    range.revision = std::max(range.revision, part->revision);
+    range.place = part->place;
+    CAIRN_CHECK(range.revision >= revision_,
+                "a watch waits only for blocks that are still to follow");
+    const Micros deadline = now + Micros{range.wait_ms} * 1000;
+    if (replies_->BeginWait(call)) {
+      waiting_.Add(std::move(call), deadline);
+    }
+    return kSmallReply;
+  }
+  if (is_up_to_date && !range.stale && !gets_changes) {
+    return replies_->Refuse(
+        call, Status::Unavailable("this node hears of no leader, or its disk is full, so it may "
+                                  "not learn what changes: ask another one"));
+  }
+  return replies_->Send(call, std::move(part).value());
+}
+
+void Watches::Work(Micros now, const TimeIsUp& time_is_up) {
+  const kv::StateMachine& machine = *env_->machine;
+  if (waiting_.empty() && now >= follows_until_) {
+    slot_ = machine.applied();
+    revision_ = machine.revision();
+    return;
+  }
+  if (const kv::Base& base = env_->storage->Base(); slot_ < base.slot) {
+    Wake(waiting_.TakeAll());
+    slot_ = base.slot;
+    revision_ = base.revision;
+  }
+  for (bool more = true; more && slot_ < machine.applied();) {
+    is_blocked_ = !FollowBlock();
+    more = !is_blocked_ && !time_is_up();
+  }
+  if (waiting_.empty()) {
+    return;
+  }
+  ReportProgress(waiting_.TakeDue(now));
+  std::vector<door::ReturnAddress> hurried;
+  env_->door->ListHurried(&hurried);
+  for (const door::ReturnAddress& call : hurried) {
+    ReportProgress(waiting_.TakeCall(call));
+  }
+}
+
+bool Watches::FollowBlock() {
+  const Result<const kv::Changes*> read = index_->ChangesIn(slot_ + 1);
+  if (!read.ok()) {
+    return false;
+  }
+  const kv::Changes& changes = *read.value();
+  // A node that catches up may hold watches at revisions that a restore has skipped.
+  if (changes.before() != revision_) {
+    Wake(waiting_.TakeAll());
+  }
+  for (const kv::Change& change : changes.all()) {
+    Wake(waiting_.TakeOverlapping(change.key, change.key));
+  }
+  // Only the first and last key of each chunk of a long delete are known here. A watch that lies between
+  // them is woken, and waits again if none of its keys was deleted.
+  for (const kv::PieceSpan& span : changes.pieces()) {
+    Wake(waiting_.TakeOverlapping(span.first, span.last));
+  }
+  ++slot_;
+  revision_ = changes.revision();
+  return true;
+}
+
+void Watches::ReportProgress(WaitingWatches::Calls calls) {
+  for (door::InboundCall& call : calls) {
+    RangeOf(call).wait_ms = 0;
+  }
+  Wake(std::move(calls));
+}
+
+void Watches::Wake(WaitingWatches::Calls calls) {
+  for (door::InboundCall& call : calls) {
+    if (api::RangeCall& range = RangeOf(call); range.revision < revision_) {
+      range.revision = revision_;
+      range.place = 0;
+    }
+    replies_->EndWait(std::move(call));
+  }
+}
+
+}  // namespace cairn::engine

@@ -1,0 +1,49 @@
+#include "core/kv/effects_sweep.h"
+
+#include <utility>
+#include <vector>
+
+#include "core/kv/changes.h"
+
+namespace cairn::kv {
+namespace {
+
+/// A step ends early at so many bytes of values: the effects of a block may be large.
+constexpr std::size_t kErasedBytes = std::size_t{1} << 20;
+
+}  // namespace
+
+std::string EraseSome(Table* table, std::string_view from, std::string_view to, std::size_t rows) {
+  std::vector<std::string> keys;
+  std::size_t bytes = 0;
+  std::string rest;
+  const auto note = [&](std::string_view key, std::string_view value) {
+    if (keys.size() == rows || bytes >= kErasedBytes) {
+      rest = key;
+      return false;
+    }
+    keys.emplace_back(key);
+    bytes += value.size();
+    return true;
+  };
+  std::string gave_up = table->ScanSome(from, to, note, {.most_erased = 4 * rows});
+  for (const std::string& key : keys) {
+    table->Erase(key);
+  }
+  return gave_up.empty() ? rest : gave_up;
+}
+
+void EffectsSweep::Step(Slot base, std::size_t rows) {
+  if (HasReached(base)) {
+    return;
+  }
+  std::string end = Effects::RowKey(base + 1);
+  next_ = EraseSome(table_, next_, end, rows);
+  table_->EndBlock();
+  if (next_.empty()) {
+    next_ = std::move(end);
+    reached_ = base;
+  }
+}
+
+}  // namespace cairn::kv

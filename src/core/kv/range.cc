@@ -1,0 +1,216 @@
+#include "core/kv/range.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "api/transaction_format.h"
+
+namespace cairn::kv {
+namespace {
+
+/// A part passes over so many times as much as it returns: counting costs less than sending.
+constexpr std::size_t kCountedPerSent = 4;
+
+/// Whether the call has only what older releases know.
+bool IsPlain(const api::RangeCall& range) {
+  return range.filter == api::RevisionFilter{} && !range.counts_rest && range.lease == 0;
+}
+
+/// Makes one part.
+class PartReader {
+ public:
+  PartReader(const TableView& table, const api::RangeCall& range, const PartLimits& limits)
+      : table_(table), range_(range), limits_(limits), is_plain_(IsPlain(range)) {}
+
+  /// `present`, if not null, is the store in the table.
+  api::RangePart Read(const ReadPoint& at, const Store* present) && {
+    part_ = {.slot = at.slot, .revision = at.revision, .compacted = at.compacted};
+    if (range_.to.empty() || range_.from < range_.to) {
+      std::string rest = range_.lease == 0 ? ScanKeys(present) : ScanLease();
+      if (!rest.empty() && (!IsFull() || range_.counts_rest)) {
+        EndAt(std::move(rest), present);
+      }
+    }
+    return std::move(part_);
+  }
+
+ private:
+  [[nodiscard]] bool IsFull() const { return range_.limit != 0 && admitted_ >= range_.limit; }
+
+  /// These two return where they gave up, if they did.
+  std::string ScanKeys(const Store* present) {
+    // A lookup costs a fraction of a scan, and etcd's clients read each key as a range.
+    if (present != nullptr && range_.to == api::KeyAfter(range_.from)) {
+      const std::string row = kEntryPrefix + range_.from;
+      const bool needs_value = !range_.keys_only && !range_.count_only;
+      if (const auto record =
+              needs_value ? present->table().Get(row) : present->table().GetHead(row)) {
+        Add({range_.from, *record});
+      }
+      return {};
+    }
+    const TableView::Take take = [this](const Tally& tally) { return Take(tally); };
+    const auto add = [this](const EntryView& entry) { return Add(entry); };
+    const TableView::Some how{.take = range_.count_only || range_.counts_rest ? take : nullptr,
+                              .most_erased = limits_.erased};
+    return present != nullptr ? present->ScanSome(range_.from, range_.to, add, how)
+                              : ScanSomeEntries(table_, range_.from, range_.to, add, how);
+  }
+
+  std::string ScanLease() {
+    const std::string prefix = Leases::MemberKey(range_.lease, "");
+    std::vector<std::string> members;
+    std::string rest;
+    const auto note = [&](std::string_view member, std::string_view /*value*/) {
+      const bool has_room = members.size() < limits_.counted_back;
+      (has_room ? members.emplace_back() : rest) = member.substr(prefix.size());
+      return has_room;
+    };
+    const std::string gave_up = table_.ScanSome(
+        prefix + range_.from, range_.to.empty() ? api::EndOfPrefix(prefix) : prefix + range_.to,
+        note, {.most_erased = limits_.erased});
+    bool goes_on = true;
+    const auto add = [&](const EntryView& entry) {
+      // A member may belong to another lease by now.
+      goes_on = HeadOf(entry).lease != range_.lease || Add(entry);
+      return false;
+    };
+    for (const std::string& key : members) {
+      ScanEntries(table_, key, api::KeyAfter(key), add);
+      if (!goes_on) {
+        return {};
+      }
+    }
+    return gave_up.empty() ? rest : gave_up.substr(prefix.size());
+  }
+
+  static RecordHead HeadOf(const EntryView& entry) {
+    std::string_view value;
+    return DecodeRecord(entry.record, &value);
+  }
+
+  [[nodiscard]] bool Admits(const EntryView& entry) const {
+    if (is_plain_) {
+      return true;
+    }
+    const RecordHead head = HeadOf(entry);
+    return range_.filter.Admits(head.revision, head.created);
+  }
+
+  bool Add(const EntryView& entry) {
+    if (IsFull() && !range_.counts_rest) {
+      return false;
+    }
+    const bool is_admitted = !IsFull() && Admits(entry);
+    const bool is_sent = is_admitted && !range_.count_only;
+    // A part with a raised limit takes no more memory than that limit, or than a usual part.
+    const bool has_enough_bytes =
+        sent_bytes_ >= limits_.bytes ||
+        (sent_bytes_ >= kMaxRangeBytes && sent_bytes_ + entry.bytes() > limits_.bytes);
+    if (part_.count >= kCountedPerSent * limits_.entries ||
+        passed_bytes_ >= kCountedPerSent * limits_.bytes ||
+        (is_sent && (has_enough_bytes || part_.entries.size() == limits_.entries))) {
+      part_.next = entry.key;
+      return false;
+    }
+    ++part_.count;
+    admitted_ += is_admitted ? 1 : 0;
+    // Values count even if they are not sent: callers cut their reads and deletes where parts end.
+    // A count of the rest cuts nothing, so it pays only for the bytes that it reads.
+    (is_sent ? sent_bytes_ : passed_bytes_) +=
+        !is_sent && range_.counts_rest ? entry.key.size() + entry.record.size() : entry.bytes();
+    if (is_sent) {
+      part_.entries.push_back(range_.keys_only ? entry.WithoutValue() : entry.Copy());
+    }
+    return true;
+  }
+
+  /// A plain part ends at the same key, with or without tallies.
+  bool Take(const Tally& tally) {
+    const std::uint64_t count = part_.count + tally.entries;
+    const bool needs_no_heads =
+        range_.counts_rest ? range_.count_only || IsFull()
+                           : range_.limit == 0 ||
+                                 (range_.filter == api::RevisionFilter{} && count <= range_.limit);
+    const std::uint64_t bytes = range_.counts_rest ? 0 : tally.bytes;  // They are never read.
+    if (!needs_no_heads || count > kCountedPerSent * limits_.entries ||
+        passed_bytes_ + bytes > kCountedPerSent * limits_.bytes) {
+      return false;
+    }
+    part_.count = count;
+    admitted_ += tally.entries;
+    passed_bytes_ += bytes;
+    return true;
+  }
+
+  /// The scan has given up at `rest`, which may be no entry's key.
+  void EndAt(std::string rest, const Store* present) {
+    // A client that asks for one more entry than it wants takes `next` for that one, so it must exist.
+    const bool tells_of_more = is_plain_ && range_.view == api::View::kPresent &&
+                               !part_.entries.empty() && part_.count + 1 == range_.limit;
+    const auto add = [this](const EntryView& entry) { return Add(entry) && !IsFull(); };
+    if (!tells_of_more) {
+      part_.next = std::move(rest);
+    } else if (part_.entries.back().key > range_.from) {
+      part_.next = std::move(part_.entries.back().key);
+      part_.entries.pop_back();
+      --part_.count;
+    } else if (present != nullptr) {
+      present->ScanViews({rest, range_.to}, add);
+    } else {
+      ScanEntries(table_, rest, range_.to, add);
+    }
+  }
+
+  const TableView& table_;
+  const api::RangeCall& range_;
+  const PartLimits& limits_;
+  const bool is_plain_;
+  api::RangePart part_;
+  std::uint64_t admitted_ = 0;  // what counts towards the limit
+  std::size_t sent_bytes_ = 0;
+  std::size_t passed_bytes_ = 0;
+};
+
+}  // namespace
+
+bool PrepareRange(const StateMachine& machine, const api::RangeCall& range,
+                  const PartLimits& limits) {
+  // Only a part with one entry, at `from`, can't end before that entry (PartReader::EndAt).
+  const bool may_look_far =
+      range.view == api::View::kPresent && range.limit == 2 && !range.count_only && IsPlain(range);
+  return !may_look_far ||
+         machine.store().PassErased(api::KeyAfter(range.from), range.to, limits.erased);
+}
+
+api::RangePart ReadRange(const StateMachine& machine, const api::RangeCall& range,
+                         const PartLimits& limits) {
+  return PartReader(machine.store().table(), range, limits)
+      .Read({machine.applied(), machine.revision(), machine.compacted()}, &machine.store());
+}
+
+api::RangePart ReadRange(const TableView& table, const ReadPoint& at, const api::RangeCall& range,
+                         const PartLimits& limits) {
+  return PartReader(table, range, limits).Read(at, nullptr);
+}
+
+api::Answer ReadTransaction(StateMachine* machine, std::string_view encoded, bool* is_cut) {
+  Result<api::Transaction> transaction = api::DecodeTransaction(encoded);
+  if (!transaction.ok()) {
+    return {Code::kUsage, transaction.status().message(), 0, {}};
+  }
+  if (!api::IsReadOnly(transaction.value())) {
+    return {Code::kUsage, "a transaction with a put or a delete must be sent as a write", 0, {}};
+  }
+  const Applied read = machine->Read(std::move(transaction).value());
+  *is_cut = std::ranges::any_of(read.result.parts, &api::TxnPart::more);
+  const bool has_run = read.code == Code::kOk || read.code == Code::kConditionFailed;
+  return {.code = read.code,
+          .message = api::DescribeOutcome(read.code),
+          .slot = machine->applied(),
+          .value = has_run ? api::EncodeResult(read.result) : std::string(),
+          .revision = machine->revision()};
+}
+
+}  // namespace cairn::kv

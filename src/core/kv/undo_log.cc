@@ -1,0 +1,131 @@
+#include "core/kv/undo_log.h"
+
+#include <algorithm>
+
+namespace cairn::kv {
+namespace {
+
+/// ChangedSince passes all of these in one turn.
+constexpr std::size_t kMostUndos = 16'384;
+/// A longer delete empties the log: it must not read each of its keys again.
+constexpr std::size_t kMostUndosOfARevision = 512;
+
+/// A large record counts several times its size, because writes of large values already take a node close
+/// to its bound of memory.
+std::size_t WeightOf(const UndoLog::Undo& undo) {
+  constexpr std::size_t kLargeRecord = std::size_t{64} << 10;
+  return undo.bytes() * (undo.bytes() > kLargeRecord ? 8 : 1);
+}
+
+Revision RevisionOfUndo(const std::shared_ptr<const UndoLog::Undo>& undo) { return undo->revision; }
+
+}  // namespace
+
+Age UndoLog::Undo::AgeAfterPut() const {
+  if (!record) {
+    return {revision, 1};
+  }
+  std::string_view value;
+  const RecordHead before = DecodeRecord(*record, &value);
+  return {before.created, before.version + 1};
+}
+
+void UndoLog::SetLimit(std::size_t bytes) {
+  limit_ = bytes;
+  while (bytes_ > limit_) {
+    DropOldest();
+  }
+}
+
+void UndoLog::BeginRevision(Revision revision) {
+  if (revision_ == 0) {
+    floor_ = revision - 1;
+  }
+  if (std::exchange(revision_, revision) != revision) {
+    changes_ = 0;
+  }
+}
+
+void UndoLog::Note(const Table& table, std::string_view key, bool is_put) {
+  if (limit_ == 0 || floor_ == revision_ || ++changes_ > kMostUndosOfARevision) {
+    log_.clear();
+    bytes_ = 0;
+    floor_ = revision_;
+    return;
+  }
+  log_.push_back(
+      std::make_shared<const Undo>(Undo{revision_, is_put, std::string(key), table.Get(key)}));
+  bytes_ += WeightOf(*log_.back());
+  while (bytes_ > limit_ || log_.size() > kMostUndos) {
+    DropOldest();
+  }
+}
+
+void UndoLog::DropOldest() {
+  floor_ = log_.front()->revision;
+  bytes_ -= WeightOf(*log_.front());
+  log_.pop_front();
+}
+
+const UndoLog::Undo* UndoLog::Find(Revision revision, std::string_view key, bool is_put) const {
+  const Undo* found = nullptr;
+  if (revision <= floor_) {
+    return nullptr;
+  }
+  for (auto undo = std::ranges::lower_bound(log_, revision, {}, RevisionOfUndo);
+       undo != log_.end() && (*undo)->revision == revision; ++undo) {
+    if ((*undo)->is_put == is_put && (*undo)->key == key &&
+        std::exchange(found, undo->get()) != nullptr) {
+      return nullptr;
+    }
+  }
+  return found;
+}
+
+std::optional<UndoLog::Changed> UndoLog::ChangedSince(Revision revision,
+                                                      std::optional<std::string_view> key) const {
+  if (revision_ == 0 || revision < floor_) {
+    return std::nullopt;
+  }
+  Changed changed;
+  for (auto undo = std::ranges::upper_bound(log_, revision, {}, RevisionOfUndo); undo != log_.end();
+       ++undo) {
+    if (!key || (*undo)->key == *key) {
+      changed.try_emplace((*undo)->key, *undo);
+    }
+  }
+  return changed;
+}
+
+std::string RewoundTable::ScanSome(std::string_view from, std::string_view to, const Visit& visit,
+                                   const Some& how) const {
+  auto next = changed_.lower_bound(from);
+  bool goes_on = true;
+  const auto visit_next = [&] {
+    const UndoLog::Undo& undo = *next++->second;
+    goes_on = !undo.record || visit(undo.key, *undo.record);
+  };
+  // Visits the keys that have been deleted since. An empty `end` means: to the end.
+  const auto visit_before = [&](std::string_view end) {
+    while (goes_on && next != changed_.end() && (end.empty() || next->first < end)) {
+      visit_next();
+    }
+  };
+  const auto merge = [&](std::string_view key, std::string_view record) {
+    visit_before(key);
+    if (goes_on && next != changed_.end() && next->first == key) {
+      visit_next();
+    } else if (goes_on) {
+      goes_on = visit(key, record);
+    }
+    return goes_on;
+  };
+  // The tallies are those of the present, so they are not offered.
+  std::string rest = present_->ScanSome(
+      from, to, merge,
+      {.most_erased = how.most_erased, .skips_large_values = how.skips_large_values});
+  visit_before(rest.empty() ? to : rest);
+  return goes_on ? rest : std::string();
+}
+
+}  // namespace cairn::kv

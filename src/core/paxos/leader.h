@@ -1,0 +1,61 @@
+#pragma once
+// The leader: phase 2 of one ballot. It records how far each node has accepted the log, and says
+// what is decided (R5) and whether reads may be answered (R9).
+
+#include <map>
+#include <set>
+#include <utility>
+
+#include "base/common/ballot.h"
+#include "core/paxos/log.h"
+
+namespace cairn::paxos {
+
+class Leader {
+ public:
+  /// `adopted_tip`: the tip of the log that the ballot began with.
+  Leader(Ballot ballot, Slot adopted_tip) : ballot_(ballot), adopted_tip_(adopted_tip) {}
+
+  [[nodiscard]] const Ballot& ballot() const { return ballot_; }
+
+  /// The node (in this life of its directory) has durably accepted the log up to `tip`.
+  void OnAccepted(NodeId node, Incarnation incarnation, Slot tip);
+  /// Whether the node has accepted anything of this ballot, under this incarnation.
+  [[nodiscard]] bool HasAnswered(NodeId node, Incarnation incarnation) const;
+  /// How far the node is known to have accepted the log; 0 if nothing is known.
+  [[nodiscard]] Slot AcceptedBy(NodeId node, Incarnation incarnation) const;
+  /// The newest slot that is decided. For each block, only the voters by the log before it count
+  /// (R12); block 1, which forms the cluster, needs all of them (R7). This node must have the block
+  /// durably, whether it counts or not.
+  [[nodiscard]] Slot Tally(const Log& log) const;
+
+  /// Whether all that it adopted is decided: then every answered write is decided, too (R9).
+  [[nodiscard]] bool Ready(const Log& log) const { return log.decided() >= adopted_tip_; }
+
+  /// Whether all that it adopted is decided and applied.
+  [[nodiscard]] bool HasApplied(const Log& log, Slot applied) const {
+    return Ready(log) && applied >= adopted_tip_;
+  }
+
+  // One round of confirmation for all reads that wait (R9).
+  /// Begins a round and returns its number. Requires: none is under way.
+  std::uint64_t StartProbe();
+  [[nodiscard]] bool ProbeUnderWay() const { return !probe_acks_.empty(); }
+  [[nodiscard]] std::uint64_t probe() const { return probe_; }
+  /// True if this answer completes the round that is under way, by the voters that are decided now.
+  bool OnProbeAck(NodeId node, Incarnation incarnation, std::uint64_t number, const Log& log);
+  /// Whether a read from that node needs no round: the node had still promised this ballot after the read
+  /// arrived, and the node and this leader are a quorum.
+  [[nodiscard]] bool IsConfirmedBy(NodeId node, Incarnation incarnation, const Ballot& promised,
+                                   const Log& log) const;
+
+ private:
+  Ballot ballot_;
+  Slot adopted_tip_;
+  // For the old and the new incarnation of a node: the log says which one counts.
+  std::map<NodeId, std::map<Incarnation, Slot>> accepted_;
+  std::uint64_t probe_ = 0;
+  std::set<std::pair<NodeId, Incarnation>> probe_acks_;  // empty: no round under way
+};
+
+}  // namespace cairn::paxos

@@ -1,0 +1,454 @@
+// The replica's handlers for the messages of src/core/paxos: what it answers, and when its role changes.
+
+#include <algorithm>
+#include <utility>
+
+#include "base/common/check.h"
+#include "base/common/limits.h"
+#include "core/chain/block_format.h"
+#include "core/replica/replica.h"
+#include "core/replica/upgrade.h"
+
+namespace cairn::replica {
+namespace {
+
+// With few requests open, the cost of a block or a probe round is the fixed cost per follower:
+// messages, wake-ups and a sync. With many or large requests, waiting for a follower that is
+// briefly delayed costs more, so the leader asks all of them.
+constexpr std::size_t kFewRequests = 64;
+constexpr std::size_t kSmallBlockBytes = 64 * 1024;
+
+/// A candidate or leader may use only its own ballot, and only in its present incarnation.
+bool Owns(NodeId from, Incarnation incarnation, const Ballot& ballot) {
+  return ballot.node == from && ballot.incarnation == incarnation && !ballot.IsNone();
+}
+
+}  // namespace
+
+/// Raises the greatest known round, by kMaxRoundLeap at most. False if the ballot is beyond that.
+bool Replica::NoteRound(const Ballot& ballot) {
+  const std::uint64_t most = greatest_round_ + kMaxRoundLeap;
+  greatest_round_ = std::max(greatest_round_, std::min(ballot.round, most));
+  return ballot.round <= most;
+}
+
+void Replica::OnHeartbeat(NodeId from, Incarnation incarnation, const paxos::Heartbeat& heartbeat) {
+  if (heartbeat.decided > heartbeat.tip || heartbeat.accepted > heartbeat.promised ||
+      heartbeat.base > heartbeat.decided) {
+    return;  // no correct node says this
+  }
+  const bool within = NoteRound(heartbeat.promised);
+  if (!heartbeat.behind_blocks) {
+    core_.election.OnHeartbeat(from, incarnation, heartbeat, core_.now);
+  }
+  if (!within || Doubted() || !heartbeat.leading ||
+      heartbeat.promised < core_.acceptor.promised() ||
+      !Owns(from, incarnation, heartbeat.promised)) {
+    return;
+  }
+  core_.acceptor.OnDecided(heartbeat.promised, heartbeat.decided);
+  if (heartbeat.tip > core_.log().tip() && (!disks_.MayTake() || !backpressure().MayAccept())) {
+    return;  // This disk can't take the missing blocks now.
+  }
+  // The leader's blocks may still be in transit, unless this heartbeat came behind them.
+  if (heartbeat.behind_blocks && (core_.acceptor.accepted() != heartbeat.promised ||
+                                  heartbeat.tip > core_.acceptor.matched())) {
+    SayBehind(from, heartbeat.promised);
+  }
+  // An Accepted may have been lost. It is sent again while it matters: for undecided blocks,
+  // and for the readmission or promotion of this node.
+  if (core_.acceptor.accepted() == heartbeat.promised &&
+      (heartbeat.decided < core_.acceptor.matched() || !IsVoter()) &&
+      accepted_.IsDue({heartbeat.promised, core_.acceptor.matched()}, RepeatAfter(), core_.now)) {
+    ack_to_ = from;
+  }
+}
+
+// --- phase 1
+
+bool Replica::MayPromise() const {
+  // R12: this node may have a vote that it does not know of yet. Programs below the gate expect silence.
+  const bool has_table = core_.log().MembersAt(core_.log().tip()).changed != 0;
+  return IsVoter() || (has_table && !Doubted());
+}
+
+void Replica::OnPrepare(NodeId from, Incarnation incarnation, const paxos::Prepare& prepare) {
+  if (!Owns(from, incarnation, prepare.ballot) || !NoteRound(prepare.ballot)) {
+    return;
+  }
+  if (!MayPromise()) {
+    core_.refusal = api::Refusal::kNoVote;
+    return;
+  }
+  auto answer = core_.acceptor.OnPrepare(prepare);
+  if (auto* promise = std::get_if<paxos::Promise>(&answer)) {
+    hopeful_until_ = core_.now + core_.ElectionTime();
+    promise->base = core_.base.slot;
+    core_.Send(from, std::move(*promise));
+  } else if (auto* refuse = std::get_if<paxos::Refuse>(&answer)) {
+    core_.refusal = api::Refusal::kPromisedMore;
+    core_.Send(from, *refuse);
+  }
+}
+
+void Replica::OnPromise(NodeId from, Incarnation incarnation, const paxos::Promise& promise) {
+  NoteRound(promise.accepted);
+  if (candidate_) {
+    candidate_->OnPromise(from, incarnation, promise, core_.log());
+    WeighPromises();
+  } else if (core_.leader && promise.ballot == core_.leader->ballot()) {
+    BringUp(from, promise);  // the quorum was complete without this promise
+  }
+}
+
+void Replica::OnRefuse(NodeId /*from*/, Incarnation /*incarnation*/, const paxos::Refuse& refuse) {
+  NoteRound(refuse.promised);
+  if (candidate_ && refuse.promised > candidate_->ballot()) {
+    candidate_.reset();  // it stands again later, above that ballot
+  }
+}
+
+void Replica::WeighPromises() {
+  using Kind = paxos::Candidate::Decision::Kind;
+  paxos::Candidate::Decision decision = candidate_->Decide(core_.acceptor);
+  while (decision.kind == Kind::kLearn && LearnFromPromise(decision.node)) {
+    decision = candidate_->Decide(core_.acceptor);
+  }
+  if (decision.kind == Kind::kLearn || !IsVoter()) {
+    candidate_.reset();  // R12: a candidate that has learned of its removal gives way
+  } else if (decision.kind == Kind::kAdopt) {
+    const std::vector<BlockPtr>& blocks = candidate_->promises().at(decision.node).blocks;
+    if (blocks.empty() || disks_.MayTake(blocks.back()->slot(), blocks.back()->hash)) {
+      BecomeLeader(decision.node);
+    } else {
+      candidate_.reset();  // the log would not fit on this node's disk
+    }
+  } else if (decision.kind == Kind::kFetch) {
+    transfer_.FetchForCandidate(decision.node);
+    if (candidate_->promises().at(decision.node).base > core_.log().decided() + 1) {
+      candidate_.reset();  // it must install first, which takes too long for an election
+    }
+  }
+}
+
+bool Replica::LearnFromPromise(NodeId node) {
+  const std::span<const BlockPtr> blocks = candidate_->DecidedBy(node);
+  if (core_.acceptor.Contradicts(blocks) ||
+      !disks_.MayTake(blocks.back()->slot(), blocks.back()->hash)) {
+    return false;
+  }
+  core_.acceptor.Learn(blocks);
+  core_.FollowMembers();
+  return true;
+}
+
+void Replica::BecomeLeader(NodeId best) {
+  const paxos::Candidate candidate = *std::exchange(candidate_, std::nullopt);
+  if (best == core_.options.self) {
+    core_.acceptor.AdoptOwn();
+  } else {
+    core_.acceptor.Adopt(candidate.promises().at(best));
+  }
+  core_.leader.emplace(candidate.ballot(), core_.log().tip());
+  leadership_ = {candidate.ballot(), {}, best, core_.log().decided(), core_.log().tip()};
+  leads_since_ = core_.paced_at = core_.now;
+  for (const NodeId node : core_.election.peers()) {
+    sent_[node] = core_.log().tip();  // followers that have less are brought up below
+  }
+  for (const auto& [node, promise] : candidate.promises()) {
+    leadership_.promised.push_back(node);
+    if (node != core_.options.self) {
+      BringUp(node, promise);
+    }
+  }
+  tries_ = 0;
+  next_stand_ = core_.now + core_.ElectionTime();
+  SendHeartbeats();
+}
+
+// --- phase 2, follower
+
+void Replica::OnAcceptSync(NodeId from, Incarnation incarnation, const paxos::AcceptSync& sync) {
+  if (core_.MustNotForm() && sync.decided == 0) {
+    return;
+  }
+  if (Owns(from, incarnation, sync.ballot) && NoteRound(sync.ballot) && !Doubted() &&
+      disks_.MayTake(sync.tip, sync.tip_hash) && core_.log().AllowsTablesIn(sync.blocks) &&
+      MayIdentify(sync.blocks)) {
+    AnswerLeader(from, sync.ballot, core_.acceptor.OnAcceptSync(sync));
+  }
+}
+
+void Replica::OnAccept(NodeId from, Incarnation incarnation, const paxos::Accept& accept) {
+  if (core_.MustNotForm() && accept.decided == 0) {
+    return;
+  }
+  if (accept.block->slot() > core_.log().tip() && !backpressure().MayAccept()) {
+    return;  // This node asks for the block again at a later heartbeat.
+  }
+  if (Owns(from, incarnation, accept.ballot) && NoteRound(accept.ballot) && !Doubted() &&
+      disks_.MayTake(accept.block->slot(), accept.block->hash) &&
+      core_.log().AllowsTablesIn({&accept.block, 1}) && MayIdentify({&accept.block, 1})) {
+    AnswerLeader(from, accept.ballot, core_.acceptor.OnAccept(accept));
+  }
+}
+
+void Replica::AnswerLeader(NodeId leader, const Ballot& ballot, paxos::Verdict verdict) {
+  transfer_.SetInStep(verdict != paxos::Verdict::kBehind);
+  switch (verdict) {
+    case paxos::Verdict::kAccepted:
+      ack_to_ = leader;
+      break;
+    case paxos::Verdict::kRefused:
+      core_.refusal = api::Refusal::kNotPromised;
+      core_.Send(leader, paxos::Refuse{core_.acceptor.promised()});
+      break;
+    case paxos::Verdict::kBehind:
+      core_.refusal = api::Refusal::kBehind;
+      SayBehind(leader, ballot);
+      break;
+    case paxos::Verdict::kNothing:
+      core_.refusal = api::Refusal::kDecided;
+      break;
+  }
+}
+
+/// Half a heartbeat, or a round trip: the leader's answer may be large, and more Accepts arrive while it
+/// is in transit.
+Micros Replica::RepeatAfter() const { return core_.AtLeast(core_.options.timing.heartbeat / 2); }
+
+void Replica::SayBehind(NodeId leader, const Ballot& ballot) {
+  const Repetition::Word word = {ballot, core_.acceptor.matched()};
+  // The leader would answer with the blocks that a slow fetch is bringing.
+  if (!behind_.IsDue(word, RepeatAfter(), core_.now) || transfer_.learner().IsFetchArriving()) {
+    return;
+  }
+  behind_.Said(word, RepeatAfter(), core_.now);
+  core_.Send(leader, paxos::Behind{ballot, core_.acceptor.accepted(), core_.acceptor.matched(),
+                                   core_.log().decided()});
+}
+
+// --- phase 2, leader
+
+void Replica::OnAccepted(NodeId from, Incarnation incarnation, const paxos::Accepted& accepted) {
+  if (core_.leader && accepted.ballot == core_.leader->ballot() &&
+      accepted.tip <= core_.log().tip()) {
+    if (accepted.tip > core_.log().decided() && core_.members().Votes(from, incarnation)) {
+      block_quorum_.Answered(from);
+    }
+    core_.leader->OnAccepted(from, incarnation, accepted.tip);
+    CountVotes();
+  }
+}
+
+void Replica::CountVotes() { core_.acceptor.Decide(core_.leader->Tally(core_.log())); }
+
+void Replica::OnBehind(NodeId from, Incarnation /*incarnation*/, const paxos::Behind& behind) {
+  if (!core_.leader || behind.ballot != core_.leader->ballot()) {
+    return;
+  }
+  const paxos::Log& log = core_.log();
+  if (behind.accepted != behind.ballot) {
+    // An early Behind may have crossed the AcceptSync that answers a late promise. The follower
+    // repeats it if not.
+    const bool is_early = core_.now < leads_since_ + core_.ElectionTime();
+    std::size_t missing_bytes = 0;
+    for (Slot slot = log.tip(); is_early && slot > behind.decided && slot >= log.first(); --slot) {
+      missing_bytes += log.At(slot)->encoded.size();
+    }
+    if (missing_bytes <= kSmallBlockBytes) {
+      BringUp(from, behind.decided);
+    }
+    return;
+  }
+  if (behind.decided == log.tip() && log.tip_block().encoded.size() > kSmallBlockBytes) {
+    return BringUp(from, log.tip());  // The follower has fetched the tip, so the hash is enough.
+  }
+  // Send at least the tip: a follower that has learned the tip as decided needs this Accept to know
+  // that the leader's log has it, too.
+  const Slot next = std::min(std::max(behind.matched, behind.decided) + 1, log.tip());
+  std::vector<BlockPtr> blocks;
+  std::size_t bytes = 0;
+  for (Slot slot = std::max(next, log.first()); slot <= log.tip(); ++slot) {
+    bytes += log.At(slot)->encoded.size();
+    if (next < log.first() || bytes > kMaxCatchUpBytes + kMaxEncodedBlockBytes) {
+      break;  // the follower fetches older blocks from any node
+    }
+    blocks.push_back(log.At(slot));
+  }
+  // Small blocks travel in one message: the follower drops each Accept that overtakes another.
+  if (blocks.size() > 1 && bytes <= kSmallBlockBytes) {
+    return BringUp(from, next - 1);
+  }
+  for (BlockPtr& block : blocks) {
+    core_.SendEarly(from, paxos::Accept{core_.leader->ballot(), log.decided(), std::move(block)});
+  }
+  sent_[from] = log.tip();
+}
+
+void Replica::BringUp(NodeId follower, const paxos::Promise& promise) {
+  // If the follower's tip is in this log, the logs are equal up to there: only the rest is sent.
+  const bool same =
+      promise.tip >= promise.decided && core_.log().Has(promise.tip, promise.tip_hash);
+  BringUp(follower, same ? promise.tip : promise.decided);
+}
+
+void Replica::BringUp(NodeId follower, Slot known) {
+  const paxos::Log& log = core_.log();
+  if (known + 1 < log.first() || known > log.tip()) {
+    return;  // the follower first fetches decided blocks from any node, then sends Behind again
+  }
+  core_.SendEarly(follower, paxos::AcceptSync{core_.leader->ballot(), log.decided(), log.tip(),
+                                              log.tip_hash(), log.From(known + 1)});
+  sent_[follower] = log.tip();
+}
+
+void Replica::ProposeForming() {
+  if (core_.MustNotForm() || core_.log().tip() != 0 ||
+      core_.acceptor.accepted() != core_.leader->ballot()) {
+    return;
+  }
+  Incarnations all;
+  for (const Member& founder : core_.members().all) {
+    if (!core_.IsThere(founder.id)) {
+      return;
+    }
+    all[founder.id] = core_.LifeOf(founder.id);
+  }
+  // Two messages must agree on who each node is: its heartbeat, and its answer to this ballot. A block
+  // that names somebody else would cost the node its vote, and two nodes their cluster.
+  bool sure = true;
+  for (const auto& [node, incarnation] : all) {
+    if (node != core_.options.self && !core_.leader->HasAnswered(node, incarnation)) {
+      BringUp(node, 0);  // asks for an answer
+      sure = false;
+    }
+  }
+  if (sure) {
+    core_.acceptor.Extend(Seal(FormingRequests(core_, all)));
+    AskAll();
+  }
+}
+
+void Replica::ProposeReadmission() {
+  const paxos::Log& log = core_.log();
+  if (!core_.Formed() || core_.acceptor.accepted() != core_.leader->ballot()) {
+    return;
+  }
+  if (log.HasUndecidedChange()) {
+    return;  // R12: one change at a time
+  }
+  for (const NodeId node : core_.Forgetful()) {
+    const Incarnation now = core_.election.IncarnationOf(node);
+    // R7: readmit only a node that has durably accepted this leader's log, in its ballot, up to the
+    // decided slot: a block that its old incarnation voted for is in that log or was never decided.
+    if (core_.leader->AcceptedBy(node, now) >= log.decided() && changes_.HasQuorumToReadmit(node) &&
+        heads_.MayReadmit(node, now)) {
+      ExtendForCluster(MakeReadmitRequest(node, now));
+      return;
+    }
+  }
+}
+
+void Replica::ProposePruning() {
+  if (core_.acceptor.accepted() != core_.leader->ballot() || !core_.leader->Ready(core_.log()) ||
+      !disks_.MayUseReserve()) {
+    return;
+  }
+  if (std::optional<Request> record = transfer_.NextRecord()) {
+    ExtendForCluster(std::move(*record));
+  }
+}
+
+void Replica::ExtendForCluster(Request request) {
+  core_.acceptor.Extend(Seal({std::move(request)}));
+  AskAll();
+}
+
+void Replica::AskAll() {
+  // A node that is to be readmitted needs all decided blocks (R7), so all nodes are asked at once.
+  // A lone voter waits for no answer, and so asks its learners at once.
+  const std::size_t others = std::max<std::size_t>(paxos::QuorumSize(core_.members()) - 1, 1);
+  const std::size_t enough = core_.Forgetful().empty() ? others : std::size_t{kMaxNodes};
+  block_quorum_.Begin(enough);
+  probe_quorum_.Begin(enough);
+  SpreadBlocks();
+  if (core_.leader->ProbeUnderWay() && core_.leader->probe() == probe_at_tick_) {
+    SpreadProbe();  // retransmission: the last one may have been lost
+    // The answers so far may be a quorum now, because a voter has gone.
+    OnProbeAck(core_.options.self, core_.options.incarnation,
+               {core_.leader->ballot(), probe_at_tick_});
+  }
+  probe_at_tick_ = core_.leader->probe();
+}
+
+void Replica::SpreadProbe() {
+  const bool few = requests_.reads().size() <= kFewRequests;
+  for (const NodeId node : core_.election.peers()) {
+    if (core_.election.Heard(node, core_.now) && (!few || probe_quorum_.Asks(node))) {
+      core_.SendEarly(
+          node, paxos::Probe{core_.leader->ballot(), core_.leader->probe(), requests_.renewed()});
+    }
+  }
+}
+
+void Replica::SpreadBlocks() {
+  const paxos::Log& log = core_.log();
+  const bool few =
+      requests_.open_writes() <= kFewRequests && log.tip_block().encoded.size() <= kSmallBlockBytes;
+  for (const NodeId node : core_.election.peers()) {
+    Slot& sent = sent_[node];
+    // Blocks that are held back must still be in memory when they are sent.
+    if (few && log.tip() - sent <= core_.options.recent_blocks / 8 && !block_quorum_.Asks(node) &&
+        !IsWatched(node)) {
+      continue;
+    }
+    for (Slot slot = std::max(sent + 1, log.first());
+         core_.election.Heard(node, core_.now) && slot <= log.tip(); ++slot) {
+      core_.SendEarly(node, paxos::Accept{core_.leader->ballot(), log.decided(), log.At(slot)});
+    }
+    sent = log.tip();
+  }
+}
+
+void Replica::OnBlocks(NodeId from, const paxos::Blocks& blocks) {
+  if (transfer_.OnBlocks(from, blocks) && candidate_) {
+    WeighPromises();
+  }
+}
+
+void Replica::OnBase(NodeId from, const Base& base) {
+  transfer_.OnBase(from, base);
+  if (candidate_) {
+    WeighPromises();
+  }
+}
+
+// --- confirmation of reads
+
+void Replica::OnProbe(NodeId from, Incarnation incarnation, const paxos::Probe& probe) {
+  // R9: a ProbeAck says that this node has promised no higher ballot, so no newer leader has
+  // decided anything with its vote.
+  if (Owns(from, incarnation, probe.ballot) && probe.ballot == core_.acceptor.promised() &&
+      !Doubted()) {
+    requests_.lease_times().Vouch(probe.renewed);
+    core_.SendPastBlocks(from, paxos::ProbeAck{probe.ballot, probe.number});
+  } else {
+    core_.refusal = api::Refusal::kOtherBallot;
+  }
+}
+
+void Replica::OnProbeAck(NodeId from, Incarnation incarnation, const paxos::ProbeAck& ack) {
+  if (!core_.leader || ack.ballot != core_.leader->ballot() ||
+      ack.number != core_.leader->probe()) {
+    return;
+  }
+  if (from != core_.options.self && core_.members().Votes(from, incarnation)) {
+    probe_quorum_.Answered(from);
+  }
+  if (core_.leader->OnProbeAck(from, incarnation, ack.number, core_.log())) {
+    requests_.reads().EndRound();
+  }
+}
+
+}  // namespace cairn::replica

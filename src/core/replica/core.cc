@@ -1,0 +1,269 @@
+#include "core/replica/core.h"
+
+#include <array>
+#include <functional>
+#include <map>
+#include <utility>
+
+#include "base/common/check.h"
+#include "base/common/limits.h"
+
+namespace cairn::replica {
+namespace {
+
+/// The notice of a removal counts for this time, unless it is repeated.
+constexpr Micros kToldRemoved = 5 * kSecond;
+/// A leader uses its own clock while it is this close to the quorum's, which heartbeats report with a delay.
+constexpr Micros kClockTolerance = kSecond;
+
+/// See Contacts::updated.
+std::vector<Member> UpdatedPeers(const paxos::Log& log, NodeId self) {
+  std::vector<Member> updated;
+  if (log.members().changed == 0) {
+    return updated;  // The first table is only a copy of the leader's file.
+  }
+  for (const Member& member : log.MembersAt(log.tip()).all) {
+    const Member* const decided = log.members().Find(member.id);
+    if (member.id != self && decided != nullptr && decided->address != member.address) {
+      updated.push_back({.id = member.id, .address = member.address});
+    }
+  }
+  return updated;
+}
+
+}  // namespace
+
+Options DefaultOptions(NodeId self, Incarnation incarnation, std::vector<NodeId> nodes,
+                       std::uint64_t seed) {
+  Options options;
+  options.self = self;
+  options.incarnation = incarnation;
+  options.nodes = std::move(nodes);
+  options.seed = seed;
+  options.life = seed == 0 ? 1 : seed;
+  options.max_slots_in_flight = kMaxSlotsInFlight;
+  options.max_block_requests = kMaxSealedRequests;
+  options.max_block_bytes = kMaxBlockBytes;
+  options.recent_blocks = kRecentBlocks;
+  options.catch_up_blocks = kMaxCatchUpBlocks;
+  return options;
+}
+
+Core::Core(Options given, const Recovered& recovered, kv::StateMachine* state, Micros at)
+    : options(std::move(given)),
+      machine(state),
+      acceptor(
+          recovered.head.promised, recovered.head.accepted,
+          paxos::Log(recovered.blocks, recovered.head.decided,
+                     state->members().all.empty() ? Founders(options.nodes) : state->members())),
+      election(options.self, {}, options.timing, at),
+      now(at),
+      base(recovered.base),
+      random_(options.seed),
+      listed_(options.listed) {
+  CAIRN_CHECK(machine->applied() == recovered.head.decided,
+              "the state is the chain up to what is known as decided");
+  CAIRN_CHECK(log().tip() == recovered.head.tip, "the blocks of a ledger end at its tip");
+  CAIRN_CHECK(base.slot <= recovered.head.decided, "the block of a base is decided");
+  CAIRN_CHECK(options.self != 0 && options.self <= kMaxNodes, "a replica has the id of a node");
+  CAIRN_CHECK(options.life != 0, "0 is no life");
+  CAIRN_CHECK(options.max_slots_in_flight > 0 && options.max_block_requests > 0 &&
+                  options.catch_up_blocks > 0,
+              "a limit of 0 is none");
+  ListContacts();
+}
+
+// --- whom this node talks to
+
+void Core::SetListed(std::vector<Member> listed) {
+  listed_ = std::move(listed);
+  ListContacts();
+}
+
+void Core::Welcome(NodeId guest) {
+  guests_.push_back(guest);
+  ListContacts();
+}
+
+void Core::FollowMembers() {
+  const auto is_no_guest = [this](NodeId node) {
+    const paxos::Heartbeat* const last = election.Last(node);
+    return last == nullptr || last->decided <= log().decided() ||
+           now - election.HeardAt(node) > options.timing.patience;
+  };
+  if (std::erase_if(guests_, is_no_guest) > 0 || followed_ != log().changes()) {
+    ListContacts();
+  }
+}
+
+void Core::ListContacts() {
+  followed_ = log().changes();
+  Members table = members();
+  std::map<NodeId, MemberAddress> addresses;
+  for (const NodeId guest : guests_) {
+    addresses[guest] = {};
+  }
+  for (const Member& node : listed_) {
+    const bool may_be_member =
+        (MustNotForm() || !Votes(options.self)) && table.RemovalOf(node.id) == nullptr;
+    if (may_be_member || table.Find(node.id) != nullptr || addresses.contains(node.id)) {
+      addresses[node.id] = node.address;
+    }
+  }
+  for (Member& member : table.all) {
+    MemberAddress& address = addresses[member.id];
+    if (table.changed == 0) {
+      member.address = address;
+    } else if (!member.address.host.empty()) {
+      address = member.address;
+    }
+  }
+  if (const FormerMember* const leaving = table.Leaving()) {
+    addresses[leaving->member.id] = leaving->member.address;
+  }
+  addresses.erase(options.self);
+  std::vector<Member> peers;
+  std::vector<NodeId> ids;
+  for (const auto& [id, address] : addresses) {
+    peers.push_back({.id = id, .address = address});
+    ids.push_back(id);
+  }
+  election.SetPeers(std::move(ids), table);
+  std::vector<Member> updated = UpdatedPeers(log(), options.self);
+  if (contacts_.number == 0 || table != contacts_.members || peers != contacts_.peers ||
+      updated != contacts_.updated) {
+    contacts_ = {contacts_.number + 1, std::move(table), std::move(peers), std::move(updated)};
+  }
+}
+
+void Core::NoteRemoved(Slot slot) {
+  told_removed_ = slot;
+  told_removed_until_ = now + kToldRemoved;
+}
+
+bool Core::IsRemovalDone() const {
+  // Members send their notice only once the change is done, and then no longer send blocks.
+  const FormerMember* const removal = members().RemovalOf(options.self, options.incarnation);
+  return removal != nullptr && (removal != members().Leaving() || told_removed_ == removal->until);
+}
+
+Slot Core::RemovedAt() const {
+  // A table that lacks this node, or has removed its id, may be one of the past. One that has removed
+  // this incarnation is final.
+  if (const FormerMember* const removal = members().RemovalOf(options.self, options.incarnation)) {
+    return removal->until;
+  }
+  if (now >= told_removed_until_) {
+    return 0;
+  }
+  const Member* const own = members().Find(options.self);
+  const bool is_outdated = own != nullptr && own->admitted > told_removed_;
+  return is_outdated || LeaderHint() != 0 || HasLinkedQuorum() ? 0 : told_removed_;
+}
+
+// --- what this node knows
+
+NodeId Core::LeaderHint() const {
+  return leader ? options.self : election.Leader(acceptor.promised(), now);
+}
+
+Micros Core::QuorumTime() const {
+  std::array<Micros, kMaxNodes> clocks{};
+  std::size_t count = 0;
+  for (const Member& member : members().all) {
+    if (!member.votes()) {
+      continue;
+    }
+    const paxos::Heartbeat* const last = election.Last(member.id);
+    if (member.id == options.self) {
+      clocks.at(count++) = wall;
+    } else if (last == nullptr) {
+      clocks.at(count++) = 0;
+    } else if (last->wall != 0) {
+      // A silent voter still counts, or a leader that is cut off would be left with its own clock.
+      clocks.at(count++) = last->wall + election.AgeOfLast(member.id, now);
+    }
+  }
+  if (count == 0) {
+    return wall;
+  }
+  std::ranges::sort(clocks, std::greater());
+  return clocks.at(QuorumOf(count) - 1);
+}
+
+Micros Core::BlockTime() const {
+  const Micros agreed = QuorumTime();
+  const bool is_close = std::max(wall, agreed) - std::min(wall, agreed) <= kClockTolerance;
+  const Micros time = is_close ? wall : agreed;
+  const Micros parent = log().tip_block().header.time;
+  return time >= parent ? time : parent + (now - paced_at) / 2;
+}
+
+std::uint64_t Core::Random(std::uint64_t below) {
+  // SplitMix64 (Steele, Lea, Flood, OOPSLA 2014). Only the seed determines the numbers.
+  random_ += 0x9e3779b97f4a7c15U;
+  std::uint64_t z = random_;
+  z = (z ^ z >> 30) * 0xbf58476d1ce4e5b9U;
+  z = (z ^ z >> 27) * 0x94d049bb133111ebU;
+  return below == 0 ? z ^ z >> 31 : (z ^ z >> 31) % below;
+}
+
+Slot Core::GoalSlot() const {
+  Slot goal = 0;
+  for (const NodeId node : election.peers()) {
+    if (election.Linked(node, now)) {
+      goal = std::max(goal, election.Last(node)->decided);
+    }
+  }
+  return goal;
+}
+
+Slot Core::GreatestBase() const {
+  Slot greatest = 0;
+  for (const NodeId node : election.peers()) {
+    if (election.Linked(node, now)) {
+      greatest = std::max(greatest, election.Last(node)->base);
+    }
+  }
+  return greatest;
+}
+
+std::vector<NodeId> Core::Missing() const {
+  std::vector<NodeId> missing;
+  for (const Member& member : members().all) {
+    if (member.votes() && !IsThere(member.id)) {
+      missing.push_back(member.id);
+    }
+  }
+  return missing;
+}
+
+std::vector<NodeId> Core::Forgetful() const {
+  std::vector<NodeId> forgetful;
+  for (const Member& member : members().all) {
+    if (member.votes() && election.Linked(member.id, now) && !member.VotesAs(LifeOf(member.id))) {
+      forgetful.push_back(member.id);
+    }
+  }
+  return forgetful;
+}
+
+void Core::Send(NodeId to, Message message) {
+  effects.after_sync.push_back({to, std::move(message)});
+}
+
+void Core::Exit(ExitReason reason) {
+  CAIRN_CHECK(!exit_reason, "a replica that has stopped does nothing, so it stops only once");
+  exit_reason = std::move(reason);
+}
+
+void Core::SendEarly(NodeId to, Message message) {
+  effects.before_sync.push_back({to, std::move(message)});
+}
+
+void Core::SendPastBlocks(NodeId to, Message message) {
+  (acceptor.only_appended() ? effects.before_sync : effects.after_sync)
+      .push_back({to, std::move(message)});
+}
+
+}  // namespace cairn::replica

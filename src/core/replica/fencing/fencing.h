@@ -1,0 +1,97 @@
+#pragma once
+// Decides which senders count, and whether this node's own disk is stale (R7; peer_memory.h explains why).
+// It returns a verdict for each message, and the replica changes its role accordingly. If a peer confirms
+// that the disk is stale, it stops the replica (ExitReason::Kind::kStaleDisk).
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "core/replica/core.h"
+#include "core/replica/fencing/doubts.h"
+#include "core/replica/fencing/era.h"
+#include "core/replica/fencing/peer_memory.h"
+#include "core/replica/fencing/strangers.h"
+#include "core/replica/proofs/heads.h"
+
+namespace cairn::replica {
+
+class Fencing {
+ public:
+  /// `core` and `heads` are not owned. `leads_since` returns when this node became leader, or nothing unless
+  /// it leads with the support of a quorum.
+  Fencing(Core& core, const Heads& heads, const Recovered& recovered,
+          std::function<std::optional<Micros>()> leads_since);
+
+  struct Verdict {
+    bool accept = false;
+    /// This node has adopted the sender's era. That holds even if the message is rejected.
+    bool era_changed = false;
+    /// The sender suspects this node's disk: the node must not lead, stand or acknowledge blocks.
+    bool step_down = false;
+  };
+  /// Call it for every message, before its handler.
+  [[nodiscard]] Verdict Judge(const Inbound& inbound);
+  /// While peers report this incarnation as replaced, asks them whether it may rejoin.
+  void Tick();
+  void OnAskMemory(NodeId from, const AskMemory& ask);
+  void OnTellMemory(NodeId from, const TellMemory& told);
+
+  /// A peer reports that the chain has replaced this node's incarnation, and rejects its messages. That
+  /// may be wrong, so for a while the node only shows it in its status, and asks the peers.
+  void NoteReplaced() { replaced_until_ = core_.now + kReplacedFor; }
+  [[nodiscard]] bool IsReportedReplaced() const { return core_.now < replaced_until_; }
+  /// The peer that suspects this node's disk; 0 if none does. A suspected node does not vote.
+  [[nodiscard]] NodeId SuspectedBy() const { return doubts_.Peer(core_.now); }
+
+  /// Each message carries this node's stamp, what it remembers of the receiver, and its era.
+  [[nodiscard]] Stamp StampOf(std::uint64_t commits) const {
+    return {core_.options.life, commits, began_.began};
+  }
+  [[nodiscard]] Seen SeenOf(NodeId node) const { return peer_memory_.Of(node); }
+  [[nodiscard]] const Hash& era() const { return era_.hash(); }
+  /// The process run of that node that has shown another chain; 0 if none has.
+  [[nodiscard]] std::uint64_t ForkedRunOf(NodeId node) const {
+    return forked_.contains(node) ? forked_.at(node) : 0;
+  }
+
+  [[nodiscard]] bool IsOfOtherEra(NodeId node) const {
+    return strangers_.Hears(Stranger::Kind::kOtherEra, node, core_.now);
+  }
+  /// The state of the link to that node, as api::LinkStatus names it.
+  [[nodiscard]] const char* LinkTo(NodeId node) const;
+  /// Returns the rejected senders that are to be logged, since the last call.
+  [[nodiscard]] std::vector<Stranger> TakeStrangers() { return strangers_.Take(); }
+
+ private:
+  /// Longer than the time between two reports of a replaced incarnation (strangers.h).
+  static constexpr Micros kReplacedFor = 2 * Strangers::kTellAgain;
+
+  /// Whether the sender is a peer, or may become one as a guest (contacts.h).
+  [[nodiscard]] bool Admits(const Inbound& inbound);
+  /// Whether the sender's incarnation, chain and disk are current.
+  [[nodiscard]] bool IsCurrent(const Inbound& inbound);
+  [[nodiscard]] bool IsForked(const Inbound& inbound);
+  [[nodiscard]] bool MayReturn(NodeId node, Incarnation incarnation) const;
+  /// Returns whether `seen` suspects this node's disk, and then asks the peer to confirm that.
+  [[nodiscard]] bool CheckSuspicion(NodeId from, const Seen& seen);
+  /// Records the sender for the log. `stranger` needs only its kind and the details of that kind.
+  void Report(const Inbound& inbound, Stranger stranger);
+
+  Core& core_;
+  const Heads& heads_;
+  std::function<std::optional<Micros>()> leads_since_;
+  Era era_;
+  PeerMemory peer_memory_;
+  Doubts doubts_;
+  Strangers strangers_;
+  Stamp began_;                             // the stamp with which this process run began
+  std::map<NodeId, std::uint64_t> forked_;  // see ForkedRunOf
+  Micros replaced_until_ = 0;
+  std::uint64_t return_number_ = 0;  // of the last question of Tick; 0: none
+  Micros ask_to_return_at_ = 0;
+};
+
+}  // namespace cairn::replica

@@ -1,0 +1,73 @@
+#pragma once
+// Which of two connections carries a message to a peer. A block of a megabyte takes a tenth of a
+// second on a link of 12 MB/s, and everything behind it waits that long. So blocks have a
+// connection of their own, and the messages that keep a leader in office (heartbeats, phase 1,
+// votes, probes) use the other one. The two are not ordered against each other, which agreement
+// must tolerate on any network. A leader's blocks stay in order among themselves.
+
+#include <cstddef>
+#include <cstdint>
+#include <type_traits>
+#include <variant>
+
+#include "base/common/limits.h"
+#include "core/replica/peer_message.h"
+
+namespace cairn::replica {
+
+enum class Lane : std::uint8_t { kQuick, kLarge };
+
+/// Approximate bytes that the message adds to a frame.
+[[nodiscard]] inline std::size_t SizeOf(const Message& message) {
+  return std::visit(
+      [](const auto& verb) -> std::size_t {
+        using Verb = std::decay_t<decltype(verb)>;
+        std::size_t bytes = 128;
+        if constexpr (requires { verb.blocks; }) {
+          for (const BlockPtr& block : verb.blocks) {
+            bytes += block->encoded.size();
+          }
+        }
+        if constexpr (std::is_same_v<Verb, paxos::Accept>) {
+          bytes += verb.block->encoded.size();
+        }
+        if constexpr (std::is_same_v<Verb, ForwardWrite>) {
+          bytes += verb.request.key.size() + verb.request.value.size();
+        }
+        if constexpr (std::is_same_v<Verb, ForwardAnswer>) {
+          bytes += verb.answer.value.size();
+        }
+        if constexpr (std::is_same_v<Verb, paxos::Probe>) {
+          bytes += verb.renewed.size() * sizeof(api::LeaseId);
+        }
+        if constexpr (std::is_same_v<Verb, TellAges>) {
+          bytes += verb.page.ages.size() * sizeof(LeaseAge);
+        }
+        if constexpr (std::is_same_v<Verb, AskStatement>) {
+          bytes += verb.question.from.size() + verb.question.to.size();
+        }
+        if constexpr (std::is_same_v<Verb, Part>) {
+          bytes += verb.bytes.size();
+        }
+        return bytes;
+      },
+      message);
+}
+
+[[nodiscard]] inline Lane LaneOf(const Message& message) {
+  const auto* beat = std::get_if<paxos::Heartbeat>(&message);
+  const bool of_the_log = (beat != nullptr && beat->behind_blocks) ||
+                          std::holds_alternative<paxos::Accept>(message) ||
+                          std::holds_alternative<paxos::AcceptSync>(message) ||
+                          std::holds_alternative<paxos::Blocks>(message);
+  return of_the_log || SizeOf(message) > kLargeMessageBytes ? Lane::kLarge : Lane::kQuick;
+}
+
+/// Whether the replica retransmits the message by itself, so that a full queue may drop it.
+[[nodiscard]] inline bool IsSaidAgain(const Message& message) {
+  return !std::holds_alternative<ForwardWrite>(message) &&
+         !std::holds_alternative<ForwardRead>(message) &&
+         !std::holds_alternative<ForwardAnswer>(message);
+}
+
+}  // namespace cairn::replica

@@ -1,0 +1,126 @@
+#include "core/replica/leases/lease_rights.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "api/operation.h"
+#include "api/transaction_format.h"
+#include "base/common/check.h"
+
+namespace cairn::replica {
+namespace {
+
+bool IsLimitedEnd(const Request& request) {
+  return request.op == Op::kRevoke && request.own_leases;
+}
+
+/// The keys that requests may attach to leases when they are applied.
+class Attachments {
+ public:
+  void Add(const Request& request) {
+    if (!api::IsTransaction(request.op)) {
+      return;
+    }
+    const auto transaction = api::DecodeTransaction(request.value, api::OmitValue);
+    const auto note = [&](const api::TxnOperation& operation) {
+      if (const auto* put = std::get_if<api::TxnPut>(&operation);
+          put != nullptr && put->lease != 0) {
+        keys_[{put->lease, request.own_leases ? request.author : Author{}}].push_back(put->key);
+      }
+      return false;
+    };
+    if (transaction.ok()) {
+      (void)api::AnyOperation(transaction.value(), note);
+    }
+  }
+
+  /// Adds the keys for this lease of `owner`. Other clients with prefixes can't attach any.
+  void AppendTo(std::vector<std::string>* keys, api::LeaseId id, const Author& owner) const {
+    for (const Author& author : {Author{}, owner}) {
+      if (const auto found = keys_.find({id, author}); found != keys_.end()) {
+        keys->insert(keys->end(), found->second.begin(), found->second.end());
+      }
+    }
+  }
+
+ private:
+  // By the lease, and by whose it must be for the put to succeed; none: anybody's.
+  std::map<std::pair<api::LeaseId, Author>, std::vector<std::string>> keys_;
+};
+
+/// `caller`: null if this node does not know it. The sentence names no key: the caller may not see it.
+Status MayDelete(const api::Caller* caller, const std::vector<std::string>& keys) {
+  if (caller == nullptr) {
+    return keys.empty()
+               ? Status::Ok()
+               : Status::Denied(
+                     "the leader does not know this client's key, so it can't tell "
+                     "whether it may delete the keys of the lease: give all nodes the same "
+                     "cluster file, and run `cairn keys reload`");
+  }
+  const auto covered = [caller](const std::string& key) {
+    return api::MayChange(*caller, key, api::KeyAfter(key));
+  };
+  return std::ranges::all_of(keys, covered)
+             ? Status::Ok()
+             : Status::Denied(
+                   "ending this lease is not allowed: it would delete a key outside the "
+                   "prefixes of \"" +
+                   caller->name +
+                   "\"; nothing was applied; ask an admin to end it, or to put that key "
+                   "without the lease");
+}
+
+}  // namespace
+
+void LeaseRights::SetCallers(const std::vector<api::Caller>& callers) {
+  callers_.clear();
+  for (const api::Caller& caller : callers) {
+    callers_.emplace(caller.author, caller);
+  }
+}
+
+std::vector<LeaseRights::Refused> LeaseRights::Sift(std::vector<Request>* batch,
+                                                    const paxos::Log& log,
+                                                    const kv::StateMachine& machine) const {
+  std::vector<Refused> refused;
+  if (callers_.empty() || std::ranges::none_of(*batch, IsLimitedEnd)) {
+    return refused;
+  }
+  Attachments ahead;
+  for (Slot slot = machine.applied() + 1; slot <= log.tip(); ++slot) {
+    const BlockPtr block = log.At(slot);
+    CAIRN_CHECK(block != nullptr, "a block is in memory until it is applied");
+    for (const Request& request : block->requests) {
+      ahead.Add(request);
+    }
+  }
+  const auto judge = [&](const Request& end) {
+    const api::LeaseId id = api::DecodeRevoke(end.value).value().id;
+    const auto known = callers_.find(end.author);
+    const api::Caller* const caller = known == callers_.end() ? nullptr : &known->second;
+    std::vector<std::string> keys;
+    if (machine.leases().IsFor(end, id) && (caller == nullptr || caller->is_limited())) {
+      if (auto key = machine.leases().KeyOutside(
+              id, caller == nullptr ? std::vector<std::string>() : caller->prefixes,
+              machine.store())) {
+        keys.push_back(*std::move(key));
+      }
+    }
+    ahead.AppendTo(&keys, id, end.author);
+    return MayDelete(caller, keys);
+  };
+  for (Request& request : std::exchange(*batch, {})) {
+    if (Status allowed = IsLimitedEnd(request) ? judge(request) : Status::Ok(); allowed.ok()) {
+      ahead.Add(request);
+      batch->push_back(std::move(request));
+    } else {
+      refused.push_back({std::move(request), std::move(allowed)});
+    }
+  }
+  return refused;
+}
+
+}  // namespace cairn::replica

@@ -1,0 +1,166 @@
+// What a leader does for the calls of admins (api/manage.h), and the replica's part in handing over
+// (handover.h).
+
+#include <algorithm>
+#include <utility>
+
+#include "core/replica/replica.h"
+#include "core/replica/upgrade.h"
+
+namespace cairn::replica {
+
+std::optional<api::Answer> Replica::Pursue(const Reads::Pending& call) {
+  switch (call.manage->kind) {
+    case api::ManageCall::Kind::kLead:
+      return handover_.Pursue(call.manage->node, call.since);
+    case api::ManageCall::Kind::kUpgrade:
+      return PursueUpgrade(call);
+    case api::ManageCall::Kind::kRetain:
+    case api::ManageCall::Kind::kPrune:
+      return PursueRetention(call);
+    case api::ManageCall::Kind::kAdd:
+    case api::ManageCall::Kind::kPromote:
+    case api::ManageCall::Kind::kUpdate:
+    case api::ManageCall::Kind::kRemove:
+      break;
+  }
+  return PursueMembers(call);
+}
+
+std::optional<api::Answer> Replica::PursueUpgrade(const Reads::Pending& call) {
+  const ClusterVersion version = call.manage->version;
+  const bool lacks_table = LacksTable(core_, version);
+  if (core_.machine->version() >= version && !lacks_table) {
+    return UpgradedAnswer(core_);
+  }
+  // A change in flight may add a member, whose release must be checked too.
+  if (changes_.InFlight() || (!lacks_table && NextBlockHas(core_, version)) || handover_.active()) {
+    return std::nullopt;
+  }
+  if (std::ranges::any_of(core_.members().all, [&](const Member& member) {
+        return core_.IsThere(member.id) && MayHaveNewBinary(core_, member.id, version, call.since);
+      })) {
+    return std::nullopt;
+  }
+  const Status allowed = disks_.MayUseReserve() ? CheckUpgrade(core_, *call.manage)
+                                                : Status::Full(api::Describe(Assess().full));
+  if (!allowed.ok()) {
+    return api::Answer{allowed.code(), allowed.message(), 0, {}, 0};
+  }
+  core_.acceptor.Extend(Seal(UpgradingRequests(core_, version, call.author)));
+  AskAll();
+  return std::nullopt;
+}
+
+std::optional<api::Answer> Replica::PursueRetention(const Reads::Pending& call) {
+  const api::ManageCall& wanted = *call.manage;
+  const bool prunes = wanted.kind == api::ManageCall::Kind::kPrune;
+  const kv::Retention& retention = core_.machine->retention();
+  const auto refusal = [](const Status& why) {
+    return api::Answer{why.code(), why.message(), 0, {}, 0};
+  };
+  if (!NextBlockHas(core_, kThirdVersion)) {
+    return refusal(NeedsVersion(prunes ? "pruning" : "a retention policy", kThirdVersion));
+  }
+  if (const Status valid = CheckPolicy(wanted.policy); !valid.ok()) {
+    return refusal(valid);
+  }
+  if (prunes && wanted.slot > core_.log().decided()) {
+    return refusal(Status::Usage("slot " + std::to_string(wanted.slot) +
+                                 " is not decided yet; nothing was pruned"));
+  }
+  if (prunes && retention.agreed.slot > wanted.slot) {
+    return api::Answer{
+        .message = {},
+        .slot = retention.agreed.slot,
+        .value = "the blocks below slot " + std::to_string(retention.agreed.slot) + " are pruned"};
+  }
+  if (!prunes && retention.policy == wanted.policy) {
+    return api::Answer{.message = {},
+                       .slot = core_.machine->applied(),
+                       .value = "retain " + NameOfPolicy(wanted.policy) +
+                                (wanted.policy.drop_hashes ? " --drop-hashes" : "")};
+  }
+  if (handover_.active() || AwaitsRetentionRecord(core_) ||
+      (prunes && transfer_.pruning().HasOrderFor(wanted.slot))) {
+    return std::nullopt;
+  }
+  if (!disks_.MayUseReserve()) {
+    // A leader whose disk alone is full steps down, and the call goes to the next one.
+    return disks_.MajorityHasReserve()
+               ? std::nullopt
+               : std::optional(refusal(Status::Full(api::Describe(Assess().full))));
+  }
+  ExtendForCluster(prunes ? CheckpointRequest({.ordered = true}, call.author)
+                          : RetainRequest(wanted.policy, call.author));
+  return std::nullopt;
+}
+
+std::optional<api::Answer> Replica::PursueMembers(const Reads::Pending& call) {
+  MemberChanges::Step step = changes_.Pursue(*call.manage, call.author);
+  if (step.hands_over) {
+    return handover_.PursueAny(call.since);
+  }
+  // A removal does not wait for a handover, or two nodes that are both to go could pass the office back and forth.
+  const bool removes = call.manage->kind == api::ManageCall::Kind::kRemove;
+  if (!step.record || (handover_.active() && (!removes || handover_.leaving()))) {
+    return step.answer;
+  }
+  if (!disks_.MayUseReserve()) {
+    const Status full = Status::Full(api::Describe(Assess().full));
+    return disks_.MajorityHasReserve()
+               ? std::nullopt
+               : std::optional(api::Answer{full.code(), full.message(), 0, {}, 0});
+  }
+  ExtendForCluster(*std::move(step.record));
+  return std::nullopt;
+}
+
+void Replica::ProposeMembers() {
+  if (!core_.leader || !changes_.HasWork() || handover_.active() || !disks_.MayUseReserve()) {
+    return;
+  }
+  if (std::vector<Request> requests = changes_.NextBlock(); !requests.empty()) {
+    core_.acceptor.Extend(Seal(std::move(requests)));
+    AskAll();
+  }
+}
+
+void Replica::RunHandover() {
+  if (!core_.leader) {
+    return;
+  }
+  const bool was_active = handover_.active();
+  if (handover_.Run()) {
+    StopLeading();
+    SendHeartbeats();
+  } else if (handover_.active() && !was_active) {
+    AskAll();  // the successor may not be among the followers that get blocks at once
+  }
+}
+
+void Replica::OnTakeOver(NodeId from, Incarnation incarnation, const paxos::TakeOver& offer) {
+  // A longer log shows that the leader has gone on since.
+  const bool is_current = offer.ballot == core_.acceptor.promised() && offer.ballot.node == from &&
+                          offer.ballot.incarnation == incarnation && offer.tip == core_.log().tip();
+  if (!is_current) {
+    core_.refusal = api::Refusal::kOtherBallot;
+  } else if (!IsVoter()) {
+    core_.refusal = api::Refusal::kNoVote;
+  } else if (disks_.MayLead() && !handover_.leaving()) {
+    Campaign();
+  }
+}
+
+void Replica::Leave() {
+  handover_.Leave();
+  candidate_.reset();
+  core_.beat_at = 0;  // heartbeats go out at once
+}
+
+bool Replica::HasLeft() const {
+  const NodeId leader = core_.LeaderHint();
+  return handover_.leaving() && ((leader != 0 && !core_.leader) || !handover_.OthersCanGoOn());
+}
+
+}  // namespace cairn::replica

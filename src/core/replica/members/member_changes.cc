@@ -1,0 +1,359 @@
+#include "core/replica/members/member_changes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/replica/members/member_refusals.h"
+#include "core/replica/upgrade.h"
+
+namespace cairn::replica {
+namespace {
+
+/// A leader holds its blocks back for one part in so many of its time, at most.
+constexpr Micros kHoldsOneIn = 10;
+/// It does so for a node that lacks at most so many times Options::recent_blocks.
+constexpr Slot kHoldsWithin = 16;
+
+MemberChanges::Step Fulfilled(NodeId node, const std::string& state, Slot slot) {
+  return {.answer = api::Answer{Code::kOk, {}, slot, "node " + std::to_string(node) + state, 0}};
+}
+
+Request RecordOfTable(const Members& after, const Author& author = {}) {
+  return MembersRequest({after.changed, after.all}, author);
+}
+
+MemberChanges::Step Recording(const Members& after, const Author& author) {
+  return {.record = RecordOfTable(after, author)};
+}
+
+/// Whether peers dial and admit the node in the same way.
+bool IsReachedAlike(const MemberAddress& one, const MemberAddress& other) {
+  return one.host == other.host && one.peer_port == other.peer_port && one.key == other.key;
+}
+
+/// Requires: the table has the node.
+Member& EntryOf(Members* table, NodeId node) {
+  return *std::ranges::find(table->all, node, &Member::id);
+}
+
+}  // namespace
+
+// --- calls of admins
+
+MemberChanges::Step MemberChanges::Pursue(const api::ManageCall& call, const Author& author) {
+  if (InFlight()) {
+    return {};  // It may be this call's own record.
+  }
+  if (LacksTable(core_, kFourthVersion)) {
+    const Status why = NeedsVersion("a change of the members", kFourthVersion);
+    return {.answer = api::Answer{why.code(), why.message(), 0, {}, 0}};
+  }
+  if (!MaySealTable()) {
+    return {};
+  }
+  using Kind = api::ManageCall::Kind;
+  return call.kind == Kind::kAdd       ? Add(call, author)
+         : call.kind == Kind::kPromote ? Promote(call, author)
+         : call.kind == Kind::kUpdate  ? Update(call, author)
+                                       : Remove(call, author);
+}
+
+MemberChanges::Step MemberChanges::Add(const api::ManageCall& call, const Author& author) const {
+  const Members& table = core_.members();
+  if (std::optional<api::Answer> refusal = RefuseToAdd(table, call)) {
+    return {.answer = std::move(refusal)};
+  }
+  if (const Member* const member = table.Find(call.node)) {
+    const char* const state = member->votes() ? " votes"
+                              : call.learner  ? " is a learner"
+                                              : " is joining";
+    return Fulfilled(call.node, state, member->admitted);
+  }
+  if (table.open) {
+    return Busy();
+  }
+  Members after = table;
+  after.all.insert(std::ranges::upper_bound(after.all, call.node, {}, &Member::id),
+                   Member{.id = call.node,
+                          .role = call.learner ? MemberRole::kLearner : MemberRole::kJoining,
+                          .admitted = core_.log().tip() + 1,
+                          .address = call.address});
+  return Recording(after, author);
+}
+
+MemberChanges::Step MemberChanges::Promote(const api::ManageCall& call,
+                                           const Author& author) const {
+  const Members& table = core_.members();
+  const Member* const member = table.Find(call.node);
+  if (member == nullptr) {
+    return {.answer = RefuseUnknown(call.node)};
+  }
+  if (member->votes()) {
+    const bool may_be_its_change = table.open && table.Leaving() == nullptr;
+    return may_be_its_change ? Step{} : Fulfilled(call.node, " votes", table.changed);
+  }
+  if (call.if_ready &&
+      !(core_.IsThere(call.node) && HasLog(call.node, core_.options.recent_blocks))) {
+    return {.answer = RefuseBehind(call.node, core_.IsThere(call.node))};
+  }
+  if (heads_.lost()) {
+    return {.answer = RefuseWithoutProofs()};
+  }
+  if (member->role == MemberRole::kJoining) {
+    return {};
+  }
+  if (table.open) {
+    return Busy();
+  }
+  Members after = table;
+  EntryOf(&after, call.node).role = MemberRole::kJoining;
+  return Recording(after, author);
+}
+
+MemberChanges::Step MemberChanges::Update(const api::ManageCall& call, const Author& author) const {
+  const Members& table = core_.members();
+  const Member* const member = table.Find(call.node);
+  if (member == nullptr) {
+    return {.answer = RefuseUnknown(call.node)};
+  }
+  if (std::optional<api::Answer> refusal = RefuseAddress(table, call)) {
+    return {.answer = std::move(refusal)};
+  }
+  if (member->address == call.address) {
+    return Fulfilled(call.node, " is at " + ClientAddressOf(call.address), table.changed);
+  }
+  if (member->votes() && !IsReachedAlike(member->address, call.address) &&
+      !core_.HasQuorum(table, [&](NodeId voter) { return voter != call.node; })) {
+    // The leader dials and admits the entries of its own file, too.
+    const auto listed = std::ranges::find(core_.listed(), call.node, &Member::id);
+    if (listed == core_.listed().end() || !IsReachedAlike(listed->address, call.address)) {
+      return {.answer = RefuseUnconfirmedMove(call.node, core_.options.self)};
+    }
+  }
+  // An open change is no obstacle: it may wait for this very node.
+  Members after = table;
+  EntryOf(&after, call.node).address = call.address;
+  return Recording(after, author);
+}
+
+MemberChanges::Step MemberChanges::Remove(const api::ManageCall& call, const Author& author) {
+  const Members& table = core_.members();
+  const Member* const member = table.Find(call.node);
+  if (member == nullptr) {
+    const FormerMember* const removal = table.RemovalOf(call.node);
+    return removal == nullptr ? Step{.answer = RefuseUnknown(call.node)}
+           : removal == table.Leaving()
+               ? Step{}
+               : Fulfilled(call.node, " may be switched off", removal->until);
+  }
+  if (call.slot != 0 && member->admitted > call.slot) {
+    return {.answer = RefuseSuccessor(*member)};
+  }
+  if (member->votes() && table.CountVoters() == 1) {
+    return {.answer = RefuseLastVoter(call.node)};
+  }
+  if (table.open) {
+    return Busy();
+  }
+  Members after = table;
+  std::erase_if(after.all, [&](const Member& each) { return each.id == call.node; });
+  return member->votes() ? RemoveVoter(after, call.node, author) : Recording(after, author);
+}
+
+MemberChanges::Step MemberChanges::RemoveVoter(const Members& after, NodeId node,
+                                               const Author& author) {
+  for (const NodeId forgetful : core_.Forgetful()) {
+    if (forgetful != node) {
+      return {.answer = RefuseBeforeReadmission(forgetful)};
+    }
+  }
+  const auto stays = [this](NodeId voter) {
+    return core_.IsThere(voter) &&
+           (voter == core_.options.self || !core_.election.Last(voter)->leaving);
+  };
+  if (!core_.HasQuorum(after, stays)) {
+    std::vector<NodeId> absent;
+    for (const Member& member : after.all) {
+      if (member.votes() && !stays(member.id)) {
+        absent.push_back(member.id);
+      }
+    }
+    return {.answer = RefuseWithoutQuorum(node, after, absent)};
+  }
+  if (heads_.lost()) {
+    return {.answer = RefuseWithoutProofs()};
+  }
+  if (node == core_.options.self) {
+    return {.hands_over = true};
+  }
+  return MayChangeVoters() && MakeReady(after, 0) ? Recording(after, author) : Step{};
+}
+
+MemberChanges::Step MemberChanges::Busy() const {
+  return {.answer = RefuseSecondChange(core_.members().voters_changed, Waits())};
+}
+
+// --- what the leader does by itself
+
+bool MemberChanges::HasWork() const {
+  const Members& table = core_.members();
+  return table.open ||
+         std::ranges::find(table.all, MemberRole::kJoining, &Member::role) != table.all.end();
+}
+
+std::vector<Request> MemberChanges::NextBlock() {
+  const Members& table = core_.members();
+  if (table.open) {
+    if (MaySealTable() && heads_.IsSettled()) {
+      return {RecordOfTable(table)};
+    }
+    return {};
+  }
+  for (const Member& member : table.all) {
+    if (member.role != MemberRole::kJoining || !core_.election.Linked(member.id, core_.now)) {
+      continue;
+    }
+    const paxos::Heartbeat& last = *core_.election.Last(member.id);
+    if (last.full || last.leaving || !IsNear(member.id) || !MayChangeVoters()) {
+      continue;
+    }
+    if (const Members after = WithVote(member.id); MakeReady(after, member.id)) {
+      std::vector<Request> requests = {RecordOfTable(after)};
+      if (std::optional<Request> list = RequestToRegroup(core_, after.incarnations())) {
+        requests.push_back(*std::move(list));
+      }
+      return requests;
+    }
+  }
+  return {};
+}
+
+bool MemberChanges::HasQuorumToReadmit(NodeId node) {
+  if (core_.members().changed == 0) {
+    return true;
+  }
+  const Members after = WithVote(node);
+  AskAgain(after);
+  return HaveLog(after, node);
+}
+
+// --- R12
+
+bool MemberChanges::InFlight() const {
+  return core_.log().HasUndecidedChange() || core_.machine->members() != core_.members();
+}
+
+bool MemberChanges::MaySealTable() const {
+  return core_.acceptor.accepted() == core_.leader->ballot() && core_.leader->Ready(core_.log()) &&
+         core_.Votes(core_.options.self) && !InFlight();
+}
+
+bool MemberChanges::MayChangeVoters() const {
+  return MaySealTable() && leases_.Serves() && !heads_.lost() && heads_.IsSettled();
+}
+
+bool MemberChanges::HasLog(NodeId node, Slot slack) const {
+  const Incarnation life = core_.LifeOf(node);
+  return core_.leader->HasAnswered(node, life) &&
+         core_.leader->AcceptedBy(node, life) + slack >= core_.log().decided();
+}
+
+bool MemberChanges::IsNear(NodeId node) const {
+  const Slot recent = core_.options.recent_blocks;
+  const paxos::Heartbeat* const last = core_.election.Last(node);
+  // A node that fetches sends no Accepted, and a fast leader's recent blocks pass within a heartbeat.
+  return HasLog(node, recent) ||
+         (last != nullptr && !last->full && last->decided >= core_.members().Find(node)->admitted &&
+          last->decided + kHoldsWithin * recent >= core_.log().decided());
+}
+
+bool MemberChanges::HaveLog(const Members& after, NodeId added) const {
+  return (added == 0 || (core_.IsThere(added) && HasLog(added, 0))) &&
+         core_.HasQuorum(after, [this](NodeId node) { return HasLog(node, 0); });
+}
+
+bool MemberChanges::MakeReady(const Members& after, NodeId added) {
+  if (HaveLog(after, added)) {
+    holds_until_ = 0;
+    return true;
+  }
+  AskAgain(after);
+  // Under load a node that is slower than the quorum is always some blocks behind.
+  if (core_.now >= next_hold_ &&
+      core_.HasQuorum(after, [this](NodeId node) { return IsNear(node); })) {
+    Micros slowest = core_.options.timing.heartbeat;
+    for (const Member& member : after.all) {
+      if (member.votes() && core_.election.Linked(member.id, core_.now)) {
+        slowest = std::max(slowest, core_.election.ToAndFrom(member.id));
+      }
+    }
+    holds_until_ = core_.now + 2 * slowest;
+    next_hold_ = core_.now + 2 * slowest * kHoldsOneIn;
+  }
+  return false;
+}
+
+void MemberChanges::AskAgain(const Members& after) {
+  const paxos::Log& log = core_.log();
+  if (core_.now < next_question_ || log.tip() != log.decided()) {
+    return;  // A block that is under way brings its own answers.
+  }
+  next_question_ = core_.now + core_.AtLeast(core_.options.timing.heartbeat);
+  for (const Member& member : after.all) {
+    // A node without a vote repeats its answer unasked.
+    if (core_.Votes(member.id) && core_.election.Linked(member.id, core_.now) &&
+        !HasLog(member.id, 0)) {
+      core_.Send(
+          member.id,
+          paxos::AcceptSync{core_.leader->ballot(), log.decided(), log.tip(), log.tip_hash(), {}});
+    }
+  }
+}
+
+Members MemberChanges::WithVote(NodeId node) const {
+  Members after = core_.members();
+  Member& entry = EntryOf(&after, node);
+  entry.role = MemberRole::kVoter;
+  entry.incarnation = core_.LifeOf(node);
+  return after;
+}
+
+// --- for people
+
+std::string MemberChanges::Waits() const {
+  const Members& table = core_.members();
+  if (!HasWork()) {
+    return "";
+  }
+  std::string awaited = heads_.Awaited();
+  if (table.open) {
+    return awaited.empty()
+               ? "the leader to close the change of slot " + std::to_string(table.voters_changed)
+               : awaited;
+  }
+  const Member& joining = *std::ranges::find(table.all, MemberRole::kJoining, &Member::role);
+  const std::string name = "node " + std::to_string(joining.id);
+  if (!core_.IsThere(joining.id)) {
+    // Nobody heeds the directory of a removed voter.
+    const bool is_reused = std::ranges::any_of(table.former, [&](const FormerMember& each) {
+      return each.removed && each.member.id == joining.id && each.member.votes();
+    });
+    return name + " to run at " + ClientAddressOf(joining.address) +
+           (is_reused ? ", started with an empty data directory" : "");
+  }
+  if (heads_.lost()) {
+    return "a majority of the keys that verifiers know; if they are gone, run `cairn key recover`";
+  }
+  const paxos::Heartbeat* const last = core_.election.Last(joining.id);  // null: it is this node
+  if (last != nullptr && last->full) {
+    return "free space on the disk of " + name;
+  }
+  const Slot reached = last != nullptr ? last->decided : core_.log().decided();
+  if (reached + core_.options.recent_blocks < std::max(core_.log().decided(), core_.GoalSlot())) {
+    return name + " to catch up";
+  }
+  return awaited.empty() ? name + " and a quorum of the new voters to have all decided blocks"
+                         : awaited;
+}
+
+}  // namespace cairn::replica

@@ -1,0 +1,213 @@
+#include "core/replica/members/member_refusals.h"
+
+#include <algorithm>
+#include <array>
+
+#include "core/paxos/quorum.h"
+
+namespace cairn::replica {
+namespace {
+
+using api::ChangeRefusal;
+
+api::Answer RefusedChange(ChangeRefusal why, const std::string& words) {
+  api::Answer answer;
+  answer.code = why >= ChangeRefusal::kChangeOpen ? Code::kUnavailable : Code::kUsage;
+  answer.message = words + "; nothing was changed";
+  answer.refusal = why;
+  return answer;
+}
+
+std::string MemberNamed(NodeId node) { return "node " + std::to_string(node); }
+
+std::string MemberCommand(const char* verb, NodeId node) {
+  return std::string("`cairn member ") + verb + " " + std::to_string(node) + "`";
+}
+
+std::array<std::uint16_t, 4> PortsOfMember(const MemberAddress& address) {
+  return {address.client_port, address.peer_port, address.http_port, address.etcd_port};
+}
+
+/// A port that both use on one host; 0 if there is none.
+std::uint16_t SharedPort(const MemberAddress& one, const MemberAddress& other) {
+  for (const std::uint16_t port : PortsOfMember(one)) {
+    if (port != 0 && one.host == other.host && std::ranges::count(PortsOfMember(other), port) > 0) {
+      return port;
+    }
+  }
+  return 0;
+}
+
+/// Every client writes the host into a cluster file, and dials it.
+bool IsDialable(const MemberAddress& address) {
+  const auto is_plain = [](char c) { return c > ' ' && c < 0x7f && c != '"' && c != '\\'; };
+  const auto is_twice = [&](std::uint16_t port) {
+    return port != 0 && std::ranges::count(PortsOfMember(address), port) > 1;
+  };
+  return !address.host.empty() && address.host.size() <= kMaxHostBytes &&
+         std::ranges::all_of(address.host, is_plain) && address.client_port != 0 &&
+         address.peer_port != 0 && std::ranges::none_of(PortsOfMember(address), is_twice);
+}
+
+/// Whether an earlier transmission of the call, or the same command before it, may have made the entry. No
+/// call has added a node of the first table.
+bool IsAsWanted(const Member& member, const api::ManageCall& call) {
+  return member.address == call.address && (member.role == MemberRole::kLearner) == call.learner &&
+         (!member.votes() || member.admitted != 0);
+}
+
+}  // namespace
+
+std::string ClientAddressOf(const MemberAddress& address) {
+  return address.host + ":" + std::to_string(address.client_port);
+}
+
+std::optional<api::Answer> RefuseToAdd(const Members& table, const api::ManageCall& call) {
+  const Member* const member = table.Find(call.node);
+  if (member != nullptr && IsAsWanted(*member, call)) {
+    return std::nullopt;
+  }
+  if (member != nullptr) {
+    const bool promotes = member->role == MemberRole::kLearner && member->address == call.address;
+    const std::string next =
+        promotes ? MemberCommand("promote", call.node) + " gives it a vote"
+        : table.all.size() == kMaxNodes
+            ? "all 9 ids are, and a cluster has no more nodes: remove one first"
+            : "take a free id, or give that node the file's address and key with " +
+                  MemberCommand("update", call.node);
+    return RefusedChange(ChangeRefusal::kIdInUse,
+                         "the id " + std::to_string(call.node) + " is in use, by the " +
+                             std::string(NameOfRole(member->role)) +
+                             (member->role == MemberRole::kJoining ? " node at " : " at ") +
+                             ClientAddressOf(member->address) + "; " + next);
+  }
+  if (const FormerMember* const removal = table.RemovalOf(call.node);
+      removal != nullptr && call.slot != 0 && removal->until > call.slot) {
+    return RefusedChange(
+        ChangeRefusal::kNoSuchMember,
+        MemberNamed(call.node) + " was removed at slot " + std::to_string(removal->until) +
+            ", after this command began: repeat the command if it is to come back");
+  }
+  if (call.node == 0 || call.node > kMaxNodes) {
+    return RefusedChange(
+        ChangeRefusal::kTooMany,
+        std::string("a cluster has at most 9 nodes, with the ids 1 to 9: ") +
+            (table.all.size() == kMaxNodes ? "remove one first" : "take a free one of these"));
+  }
+  const auto has_key = [](const Member& each) { return each.address.key != LinkKey{}; };
+  if (call.address.key == LinkKey{} && std::ranges::all_of(table.all, has_key)) {
+    return RefusedChange(ChangeRefusal::kBadAddress,
+                         "all members have keys, and " + MemberNamed(call.node) +
+                             " has none: give it one in the cluster file");
+  }
+  return RefuseAddress(table, call);
+}
+
+std::optional<api::Answer> RefuseAddress(const Members& table, const api::ManageCall& call) {
+  const MemberAddress& address = call.address;
+  if (!IsDialable(address)) {
+    return RefusedChange(ChangeRefusal::kBadAddress,
+                         MemberNamed(call.node) +
+                             " needs a host's name or address, a client port and a peer port, and "
+                             "no port twice: correct its entry in the cluster file");
+  }
+  if (address.key != LinkKey{} && table.IsRetired(address.key)) {
+    return RefusedChange(ChangeRefusal::kAddressInUse,
+                         "the chain has retired this key of " + MemberNamed(call.node) +
+                             ": compare the cluster file with `cairn member list --toml`, or make "
+                             "a new key with `cairn keys new`");
+  }
+  for (const Member& other : table.all) {
+    if (other.id == call.node) {
+      continue;
+    }
+    if (const std::uint16_t port = SharedPort(address, other.address); port != 0) {
+      return RefusedChange(ChangeRefusal::kAddressInUse,
+                           "the address " + address.host + ":" + std::to_string(port) +
+                               " is in use, by " + MemberNamed(other.id) + ": give " +
+                               MemberNamed(call.node) + " another one, or move or remove " +
+                               MemberNamed(other.id) + " first");
+    }
+    if (address.key != LinkKey{} && address.key == other.address.key) {
+      return RefusedChange(ChangeRefusal::kAddressInUse,
+                           "the key is in use, by " + MemberNamed(other.id) + ": give " +
+                               MemberNamed(call.node) + " a key of its own");
+    }
+  }
+  return std::nullopt;
+}
+
+api::Answer RefuseUnknown(NodeId node) {
+  return RefusedChange(ChangeRefusal::kNoSuchMember, "the cluster has no " + MemberNamed(node) +
+                                                         ": `cairn member list` shows the members");
+}
+
+api::Answer RefuseSuccessor(const Member& member) {
+  return RefusedChange(
+      ChangeRefusal::kNoSuchMember,
+      MemberNamed(member.id) + " was added at slot " + std::to_string(member.admitted) +
+          ", after this command began: look at `cairn member list`, and repeat the "
+          "command if it means this node");
+}
+
+api::Answer RefuseLastVoter(NodeId node) {
+  return RefusedChange(
+      ChangeRefusal::kLastVoter,
+      MemberNamed(node) + " is the last voter: add another node first, and wait until it votes");
+}
+
+api::Answer RefuseSecondChange(Slot open, const std::string& waits) {
+  return RefusedChange(ChangeRefusal::kChangeOpen,
+                       "members change one at a time, and the change of slot " +
+                           std::to_string(open) + " is not done: it waits for " + waits +
+                           ". Try again when `cairn member list` shows no open change");
+}
+
+api::Answer RefuseBehind(NodeId node, bool linked) {
+  return RefusedChange(
+      ChangeRefusal::kBehind,
+      MemberNamed(node) + (linked ? " is still catching up: try again when it has"
+                                  : " is not connected to the leader: start it, and try again"));
+}
+
+api::Answer RefuseBeforeReadmission(NodeId forgetful) {
+  return RefusedChange(ChangeRefusal::kReadmissionDue,
+                       MemberNamed(forgetful) +
+                           " has lost its data directory and has no vote until it is readmitted: "
+                           "wait for that, or remove that node first");
+}
+
+api::Answer RefuseWithoutQuorum(NodeId node, const Members& after,
+                                const std::vector<NodeId>& absent) {
+  std::string names;
+  for (const NodeId each : absent) {
+    names += (names.empty() ? "" : ", ") + MemberNamed(each);
+  }
+  return RefusedChange(ChangeRefusal::kNoQuorumLeft,
+                       "without " + MemberNamed(node) + " the cluster would have no quorum: " +
+                           std::to_string(after.CountVoters() - absent.size()) +
+                           " of the remaining " + std::to_string(after.CountVoters()) +
+                           " voters would be connected, and " +
+                           std::to_string(paxos::QuorumSize(after)) +
+                           " would be needed. First start or remove " + names);
+}
+
+api::Answer RefuseUnconfirmedMove(NodeId node, NodeId leader) {
+  return RefusedChange(ChangeRefusal::kNoQuorumLeft,
+                       "the majority needs " + MemberNamed(node) +
+                           ", and a wrong address or key would cut it off. The cluster file of the "
+                           "leader, " +
+                           MemberNamed(leader) +
+                           ", does not confirm the new entry: give the file to all nodes, run "
+                           "`cairn keys reload`, and restart " +
+                           MemberNamed(node) + " with it first");
+}
+
+api::Answer RefuseWithoutProofs() {
+  return RefusedChange(
+      ChangeRefusal::kChangeOpen,
+      "too few nodes have the keys that verifiers know, so no change of the voters "
+      "could be proved: see `cairn status`, and run `cairn key recover` if the keys are gone");
+}
+
+}  // namespace cairn::replica

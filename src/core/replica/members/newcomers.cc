@@ -1,0 +1,166 @@
+#include "core/replica/members/newcomers.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/chain/head.h"
+#include "core/chain/recovery.h"
+#include "core/paxos/quorum.h"
+
+namespace cairn::replica {
+namespace {
+
+/// For this time a node that waits keeps its place against other processes with its number. Otherwise
+/// the chain would name their keys in turn, and never readmit one.
+constexpr Micros kHoldsItsPlace = kSecond;
+
+/// Like KeyOf, but the node may be silent now. Zeros are a weak key, which no list may have.
+SignerKey LastKeyOf(const Core& core, NodeId node, Incarnation incarnation) {
+  if (core.LifeOf(node) != incarnation) {
+    return {};
+  }
+  if (node == core.options.self) {
+    return core.options.key;
+  }
+  const paxos::Heartbeat* const last = core.election.Last(node);
+  return last != nullptr ? last->signer_key : SignerKey{};
+}
+
+/// `who`: the voters by the leader's next block.
+bool IsAcceptableFor(const Core& core, const Request& request, const Incarnations& who) {
+  return CheckIdentify(core.machine->signers(), core.log().tip() + 1, request.value, who).ok();
+}
+
+}  // namespace
+
+SignerKey KeyOf(const Core& core, NodeId node, Incarnation incarnation) {
+  return core.IsThere(node) ? LastKeyOf(core, node, incarnation) : SignerKey{};
+}
+
+bool IsNamingSigners(const Core& core) {
+  for (Slot slot = core.machine->applied() + 1; slot <= core.log().tip(); ++slot) {
+    if (std::ranges::any_of(core.log().At(slot)->requests, NamesSigners)) {
+      return true;
+    }
+  }
+  return false;
+}
+
+std::optional<Request> IfAcceptable(const Core& core, Request request) {
+  return IsAcceptableFor(core, request, core.log().IncarnationsAt(core.log().tip()))
+             ? std::optional(std::move(request))
+             : std::nullopt;
+}
+
+std::optional<Request> RequestToName(const Core& core, const Signers& named) {
+  return IfAcceptable(core, MakeIdentifyRequest(core.machine->signers().last, named));
+}
+
+std::optional<Request> RequestToRegroup(const Core& core, const Incarnations& who) {
+  const SignerList& known = core.machine->signers();
+  if (known.last == 0 || HaveSameNodes(known.signers, who)) {
+    return std::nullopt;
+  }
+  Signers all;
+  for (const auto& [node, incarnation] : who) {
+    if (const auto signer = known.signers.find(node); signer != known.signers.end()) {
+      all[node] = {incarnation, signer->second.key};
+    }
+  }
+  for (const auto& [node, incarnation] : who) {
+    if (all.contains(node)) {
+      continue;
+    }
+    // A voter without a usable key must not keep its change open.
+    all[node] = {incarnation, LastKeyOf(core, node, incarnation)};
+    if (!IsAcceptableFor(core, MakeRegroupRequest(known.last, all), who)) {
+      all.erase(node);
+    }
+  }
+  Request request = MakeRegroupRequest(known.last, all);
+  return !HaveSameNodes(known.signers, all) && IsAcceptableFor(core, request, who)
+             ? std::optional(std::move(request))
+             : std::nullopt;
+}
+
+std::optional<Incarnation> Newcomers::Of(NodeId node) const {
+  const auto waiting = waiting_.find(node);
+  return waiting != waiting_.end() && core_.now < waiting->second.fit_at + kHoldsItsPlace
+             ? std::optional(waiting->second.incarnation)
+             : std::nullopt;
+}
+
+bool Newcomers::MayReadmit(NodeId node, Incarnation incarnation, Slot kept) {
+  if (std::exchange(ballot_, core_.leader->ballot()) != core_.leader->ballot()) {
+    waiting_.clear();
+  }
+  if (Of(node).value_or(incarnation) != incarnation) {
+    return false;
+  }
+  Waiting& waiting = waiting_[node];
+  if (waiting.incarnation != incarnation) {
+    waiting = {incarnation};
+    kept_.clear();  // a disk may have been put back since
+  }
+  waiting.fit_at = core_.now;
+  const SignerList& named = core_.machine->signers();
+  const SignerKey key = KeyOf(core_, node, incarnation);
+  const Members& members = core_.log().MembersAt(core_.log().tip());
+  bool may = false;
+  if (waiting.until != 0 && core_.now >= waiting.until) {
+    may = true;
+  } else if (IsNamingSigners(core_)) {
+    may = false;
+  } else if (!named.signers.contains(node) || named.signers.at(node).key != key) {
+    // It waits only if Replica::ProposeSigners will name the key.
+    may = !named.signers.contains(node) || key == SignerKey{} ||
+          chain::IsRecovery(1, named.signers.size()) ||
+          !RequestToName(core_, {{node, {members.incarnations().at(node), key}}});
+  } else {
+    waiting.until = waiting.until == 0 ? core_.now + kLongestWait : waiting.until;
+    may = paxos::HasQuorum(members, [&](const Member& voter) {
+      return voter.id == core_.options.self
+                 ? kept > named.last
+                 : Keeps(voter.id, voter.id == node ? incarnation : voter.incarnation);
+    });
+  }
+  if (may) {
+    waiting_.erase(node);
+  }
+  return may;
+}
+
+bool Newcomers::Keeps(NodeId node, Incarnation incarnation) const {
+  const auto kept = kept_.find(node);
+  return kept != kept_.end() && kept->second.first == incarnation &&
+         kept->second.second > core_.machine->signers().last;
+}
+
+void Newcomers::OnKeptHead(NodeId from, Incarnation incarnation, const KeptHead& kept) {
+  const Result<chain::Note> note = chain::ParseNote(kept.note);
+  const Result<chain::Head> head = note.ok() ? chain::ParseHead(note->text) : note.status();
+  if (head.ok() && !Keeps(from, incarnation)) {
+    kept_[from] = {incarnation, head->size};
+  }
+}
+
+void Newcomers::Run() {
+  if (!core_.leader) {
+    waiting_.clear();
+  }
+  const bool wanted = std::ranges::any_of(
+      waiting_, [this](const auto& each) { return core_.now < each.second.until; });
+  if (!wanted || core_.now < asked_at_ + core_.AtLeast(core_.options.timing.heartbeat)) {
+    return;
+  }
+  asked_at_ = core_.now;
+  const Slot last = core_.machine->signers().last;
+  for (const NodeId node : core_.election.peers()) {
+    if (core_.election.Heard(node, core_.now) && !Keeps(node, core_.election.IncarnationOf(node))) {
+      // The answer is the first head that it has kept beyond `last`.
+      core_.Send(node, AskHead{core_.machine->applied() + 1, last});
+    }
+  }
+}
+
+}  // namespace cairn::replica

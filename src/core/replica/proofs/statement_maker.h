@@ -1,0 +1,99 @@
+#pragma once
+// Computes a statement (core/chain/statement.h) from this node's own blocks and state, in short steps. Nodes
+// with equal chains get equal statements, however far each has applied beyond the head.
+//
+// Entries are read from a recent state, or from the present state if no block after the head has changed their
+// range. Only otherwise is the index of versions needed.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/range.h"
+#include "base/common/block.h"
+#include "core/chain/statement.h"
+#include "core/kv/base.h"
+#include "core/kv/state_machine.h"
+#include "core/replica/proofs/change_scan.h"
+
+namespace cairn::replica {
+
+/// An outcome names each deleted key if there are at most this many.
+inline constexpr std::size_t kMaxListedDeletes = 64;
+/// A statement ends before the entry or event that would exceed one of these, unless that is its first.
+inline constexpr std::size_t kMaxStatedBytes = std::size_t{1536} << 10;  ///< In the proof file.
+inline constexpr std::size_t kMaxHashedBytes = std::size_t{64} << 20;    ///< Of values.
+
+/// What a node has stored outside the replica.
+struct StatementSources {
+  kv::Base base = {};
+  /// Returns the root of the history of that size, if the node can compute it.
+  std::function<std::optional<Hash>(Slot size)> root;
+  /// Returns a decided block above the base.
+  std::function<Result<BlockPtr>(Slot slot)> block;
+  /// Reads a part of a range at an earlier revision. Returns kUnavailable while the index lags.
+  std::function<Result<api::RangePart>(const api::RangeCall& call)> past;
+  std::function<chain::Signature(const std::string& text)> sign;
+  /// Like `past`, but it returns nothing if it would need the index.
+  std::function<std::optional<api::RangePart>(const api::RangeCall& call)> recent =
+      [](const auto&) { return std::nullopt; };
+  /// Called when `recent` lacks the revision. Returns true if it will have those of later heads: the client
+  /// should then ask again, which costs far less than building the index.
+  std::function<bool(const api::RangeCall& call, bool is_of_the_head)> prefers_newer_head =
+      [](const auto&, bool) { return false; };
+  /// The limits of one statement of changes, equal on all nodes. The simulator lowers them.
+  std::size_t max_events = chain::kMaxStatedItems;
+  std::size_t max_scanned_bytes = std::size_t{16} << 20;
+};
+
+class StatementMaker {
+ public:
+  enum class Progress : std::uint8_t { kDone, kMore, kWaits };
+
+  StatementMaker(chain::Head head, chain::Question question, bool keeps_values);
+
+  /// Does a bounded amount of work. After an error, there is no statement.
+  [[nodiscard]] Result<Progress> Step(const kv::StateMachine& machine,
+                                      const StatementSources& sources);
+
+  [[nodiscard]] const chain::Head& head() const { return head_; }
+  /// Explains the last kWaits.
+  [[nodiscard]] const std::string& delay() const { return delay_; }
+  /// Returns the statement without signatures. Requires: Step has returned kDone.
+  [[nodiscard]] chain::SignedStatement Take();
+
+ private:
+  [[nodiscard]] Status CheckHead(const kv::StateMachine& machine, const StatementSources& sources);
+  [[nodiscard]] Status ReadOutcome(const kv::StateMachine& machine,
+                                   const StatementSources& sources);
+  /// Checks whether the next block after the head has changed the range.
+  void ScanBlock(const kv::StateMachine& machine, const StatementSources& sources);
+  [[nodiscard]] Result<Progress> ReadEntries(const kv::StateMachine& machine,
+                                             const StatementSources& sources);
+  Progress AddPart(api::RangePart part);
+  /// Returns false if the statement is full.
+  bool Add(api::Entry entry);
+  [[nodiscard]] Result<Progress> ReadChanges(const kv::StateMachine& machine,
+                                             const StatementSources& sources);
+  /// Counts the bytes of an entry or event, and returns whether they are within the limits.
+  bool Fits(std::string_view key, std::string_view value);
+
+  chain::Head head_;
+  chain::Statement statement_;
+  std::optional<std::vector<std::string>> values_;
+  std::string delay_;
+  bool has_begun_ = false;
+  bool is_of_the_head_;       // the question names no revision
+  bool needs_index_ = false;  // the present state is not the answer
+  Slot scanned_ = 0;          // the last block that ScanBlock has checked,
+  Revision reached_ = 0;      // and the revision after it
+  std::string from_;          // of the keys that are still to be read
+  std::size_t stated_bytes_ = 0;
+  std::size_t hashed_bytes_ = 0;
+  std::optional<ChangeScan> scan_;
+};
+
+}  // namespace cairn::replica

@@ -1,0 +1,314 @@
+#include "core/replica/proofs/statements.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/common/printable.h"
+#include "core/chain/sha256.h"
+
+namespace cairn::replica {
+namespace {
+
+constexpr Micros kStatementTimeout = 2 * kSecond;
+constexpr Micros kAskAgainAfter = kSecond / 4;
+constexpr Micros kMismatchShownFor = 3600 * kSecond;
+constexpr std::size_t kMaxRefusalBytes = 256;
+/// Complete collections wait for late answers only while there are fewer collections than this.
+constexpr std::size_t kMaxCollections = 1024;
+
+bool CanAnswer(const paxos::Heartbeat& peer, const chain::Question& question) {
+  return question.kind == chain::Question::Kind::kChanges ? peer.signs_changes
+                                                          : peer.signs_statements;
+}
+
+}  // namespace
+
+Micros Statements::Deadline() const { return core_.now + 2 * core_.AtLeast(kStatementTimeout / 2); }
+
+std::optional<Statements::Id> Statements::Begin(const chain::Head& head,
+                                                const chain::Question& question) {
+  if (open_ == kMaxOpenStatements || heads_.lists().empty()) {
+    return std::nullopt;
+  }
+  const Id id = core_.Random(0);  // A late reply to an earlier process run must not match.
+  const auto [added, is_new] = collections_.try_emplace(
+      id, Collection{head, question, heads_.succession().ListAt(head.size).signers, Deadline()});
+  if (!is_new) {
+    return std::nullopt;
+  }
+  ++open_;
+  jobs_.push_back({core_.options.self, id, Deadline(), {head, question, /*keeps_values=*/true}});
+  can_progress_ = true;
+  Ask(id, &added->second);
+  return id;
+}
+
+std::optional<Result<chain::SignedStatement>> Statements::Take(Id id) {
+  Collection& collection = collections_.at(id);
+  if (!collection.verdict) {
+    return std::nullopt;
+  }
+  --open_;
+  collection.is_taken = true;
+  chain::SignedStatement statement = std::exchange(collection.statement, {});
+  const Status verdict = *collection.verdict;
+  if (collections_.size() >= kMaxCollections) {
+    collections_.erase(id);
+  }
+  return verdict.ok() ? Result<chain::SignedStatement>(std::move(statement)) : verdict;
+}
+
+std::vector<NodeId> Statements::Awaited(const Collection& collection) const {
+  std::vector<NodeId> nodes;
+  for (const auto& [node, signer] : collection.signers) {
+    const paxos::Heartbeat* const last = core_.IsPeer(node) ? core_.election.Last(node) : nullptr;
+    if (last != nullptr && CanAnswer(*last, collection.question) &&
+        core_.election.Heard(node, core_.now) && !collection.answers.contains(node) &&
+        !collection.refusals.contains(node)) {
+      nodes.push_back(node);
+    }
+  }
+  return nodes;
+}
+
+void Statements::Ask(Id id, Collection* collection) {
+  collection->asked_at = core_.now;
+  for (const NodeId node : Awaited(*collection)) {
+    core_.SendEarly(
+        node, AskStatement{id, collection->head.size, collection->head.root, collection->question});
+  }
+}
+
+void Statements::OnAsk(NodeId from, const AskStatement& ask) {
+  std::size_t open = 0;
+  for (const Job& job : jobs_) {
+    if (job.asker == from && (job.id == ask.id || ++open == kMaxOpenStatements)) {
+      return;  // The peer asks again if it still needs the answer.
+    }
+  }
+  if (heads_.origin().empty()) {
+    core_.SendEarly(from, StatementReply{.id = ask.id, .refusal = "it lacks the cluster key"});
+    return;
+  }
+  const chain::Head head{heads_.origin(), ask.size, ask.root};
+  if (ask.is_disputed) {
+    return Recheck(head, ask.question);
+  }
+  jobs_.push_back({from, ask.id, Deadline(), {head, ask.question, /*keeps_values=*/false}});
+  can_progress_ = true;
+}
+
+void Statements::Recheck(const chain::Head& head, const chain::Question& question) {
+  if (!recheck_ && !heads_.lists().empty() && head.size > heads_.lists().front().last &&
+      head.size <= core_.machine->applied() + 1) {
+    recheck_ = Begin(head, question);
+  }
+}
+
+void Statements::Work(const StatementSources& sources, const std::function<bool()>& time_is_up) {
+  using Progress = StatementMaker::Progress;
+  // The jobs take turns, so that a long one does not delay the others.
+  for (std::size_t waiting = 0; waiting < jobs_.size();) {
+    Job& job = jobs_.front();
+    const Result<Progress> progress = job.maker.Step(*core_.machine, sources);
+    if (progress.ok() && progress.value() != Progress::kDone) {
+      waiting = progress.value() == Progress::kWaits ? waiting + 1 : 0;
+      jobs_.splice(jobs_.end(), jobs_, jobs_.begin());
+    } else {
+      Finish(&job, progress.status(), sources);
+      jobs_.pop_front();
+      waiting = 0;
+    }
+    if (time_is_up()) {
+      can_progress_ = true;
+      return;
+    }
+  }
+  can_progress_ = false;
+}
+
+void Statements::Finish(Job* job, const Status& status, const StatementSources& sources) {
+  StatementReply reply{.id = job->id, .refusal = status.message()};
+  chain::SignedStatement statement;
+  if (status.ok()) {
+    statement = job->maker.Take();
+    reply.digest = chain::Sha256(statement.body);
+    reply.signature = sources.sign(chain::TextToSign(job->maker.head(), reply.digest));
+  }
+  if (job->asker != core_.options.self) {
+    return core_.SendEarly(job->asker, std::move(reply));
+  }
+  const auto found = collections_.find(job->id);
+  if (found == collections_.end() || found->second.verdict) {
+    return;
+  }
+  Collection& collection = found->second;
+  if (!status.ok()) {
+    // Another node may be able to read what this node's disk does not return.
+    const bool is_local = status.code() == Code::kIntegrity || status.code() == Code::kOther ||
+                          status.code() == Code::kUnavailable;
+    collection.verdict =
+        is_local ? Status::Unavailable("this node can't compute the answer: " + status.message())
+                 : status;
+    return;
+  }
+  const auto signer = collection.signers.find(job->asker);
+  if (signer == collection.signers.end() || signer->second.key != core_.options.key) {
+    collection.refusals[job->asker] = "the head does not name its key";
+  }
+  collection.statement = std::move(statement);
+  collection.answers[job->asker] = std::move(reply);
+  Evaluate(&collection);
+}
+
+void Statements::OnReply(NodeId from, const StatementReply& reply) {
+  const auto found = collections_.find(reply.id);
+  if (found == collections_.end() || !found->second.signers.contains(from) ||
+      found->second.answers.contains(from)) {
+    return;
+  }
+  Collection& collection = found->second;
+  const auto own = collection.answers.find(core_.options.self);
+  if (collection.verdict && own != collection.answers.end() && own->second.digest == reply.digest) {
+    collection.refusals.try_emplace(from, "it was late");  // Nobody needs its signature checked.
+    return;
+  }
+  if (!reply.refusal.empty()) {
+    collection.refusals[from] = Printable(reply.refusal, kMaxRefusalBytes);
+  } else if (chain::IsSignedBy(collection.signers.at(from).key,
+                               chain::TextToSign(collection.head, reply.digest),
+                               ViewOf(reply.signature))) {
+    collection.refusals.erase(from);
+    collection.answers[from] = reply;
+  } else {
+    collection.refusals[from] = "the head does not name its key";
+  }
+  Evaluate(&collection);
+}
+
+void Statements::Evaluate(Collection* collection) {
+  const NodeId self = core_.options.self;
+  const std::size_t quorum = QuorumOf(collection->signers.size());
+  std::map<Hash, std::map<NodeId, chain::Signature>> by_digest;
+  for (const auto& [node, answer] : collection->answers) {
+    if (!collection->refusals.contains(node)) {
+      by_digest[answer.digest][node] = answer.signature;
+    }
+  }
+  const auto majority = std::ranges::find_if(
+      by_digest, [quorum](const auto& group) { return group.second.size() >= quorum; });
+  for (const auto& [node, answer] : collection->answers) {
+    if (majority != by_digest.end() && answer.digest != majority->first) {
+      Report(node, /*is_outvoted=*/true, collection);
+      is_state_wrong_ = is_state_wrong_ || (node == self && majority->second.size() > 1);
+    }
+  }
+  const auto own = collection->answers.find(self);
+  if (collection->verdict || own == collection->answers.end()) {
+    return;
+  }
+  if (majority != by_digest.end() && majority->first == own->second.digest) {
+    collection->statement.signatures = std::move(majority->second);
+    collection->verdict = Status::Ok();
+  } else if (majority != by_digest.end()) {
+    collection->verdict = Status::Integrity(mismatches_.at(self).message);
+  } else if (Awaited(*collection).empty() || core_.now >= collection->deadline) {
+    for (const auto& [node, answer] : collection->answers) {
+      if (answer.digest != own->second.digest) {
+        Report(node, /*is_outvoted=*/false, collection);
+      }
+    }
+    collection->verdict = ExplainFailure(*collection);
+  }
+}
+
+Status Statements::ExplainFailure(const Collection& collection) const {
+  std::string reasons;
+  std::size_t old = 0;
+  for (const auto& [node, signer] : collection.signers) {
+    const paxos::Heartbeat* const last = core_.IsPeer(node) ? core_.election.Last(node) : nullptr;
+    const std::string name = "; node " + std::to_string(node);
+    if (collection.refusals.contains(node)) {
+      reasons += name + ": " + collection.refusals.at(node);
+    } else if (collection.reported.contains(node)) {
+      reasons += name + " has computed another answer";
+    } else if (last != nullptr && !CanAnswer(*last, collection.question)) {
+      reasons += name + " runs an older release, so upgrade it";
+      ++old;
+    } else if (!collection.answers.contains(node)) {
+      reasons += name + " did not answer in time";
+    }
+  }
+  const bool needs_upgrade = collection.signers.size() - old < QuorumOf(collection.signers.size());
+  return {needs_upgrade ? Code::kUsage : Code::kUnavailable,
+          "no majority of the nodes has signed the answer" + reasons};
+}
+
+void Statements::Report(NodeId node, bool is_outvoted, Collection* collection) {
+  if (!collection->reported.insert(node).second) {
+    return;
+  }
+  ++mismatch_count_;
+  // A majority's verdict on either of two nodes explains why they differ.
+  const NodeId self = core_.options.self;
+  const auto has_verdict = [this](NodeId id) {
+    return mismatches_.contains(id) && mismatches_.at(id).is_outvoted;
+  };
+  if (!is_outvoted && (has_verdict(node) || has_verdict(self))) {
+    return;
+  }
+  if (node == self) {
+    std::erase_if(mismatches_, [](const auto& each) { return !each.second.is_outvoted; });
+  } else if (is_outvoted && core_.IsPeer(node)) {
+    core_.SendEarly(node, AskStatement{0, collection->head.size, collection->head.root,
+                                       collection->question, /*is_disputed=*/true});
+  }
+  const std::string than = is_outvoted ? "the majority" : "node " + std::to_string(self);
+  const std::string advice =
+      is_outvoted ? ": check its memory and disk. Unless its log shows that it has rebuilt its "
+                    "state, stop it, and run `cairn verify` on its directory"
+                  : ", and either may be wrong: start the other nodes, and ask for the proof again";
+  mismatches_[node] = {"node " + std::to_string(node) + " has computed another answer than " +
+                           than + " for a proof at slot " +
+                           std::to_string(collection->head.size - 1) + advice,
+                       core_.now, is_outvoted};
+}
+
+void Statements::Tick() {
+  if (is_state_wrong_ && !core_.exit_reason) {
+    return core_.Exit({ExitReason::Kind::kWrongState});
+  }
+  if (recheck_ && Take(*recheck_)) {
+    recheck_.reset();
+  }
+  std::erase_if(jobs_, [this](const Job& job) {
+    if (core_.now < job.deadline) {
+      return false;
+    }
+    const std::string reason = job.maker.delay().empty() ? "it is too busy" : job.maker.delay();
+    const auto own = collections_.find(job.id);
+    if (job.asker != core_.options.self) {
+      core_.SendEarly(job.asker, StatementReply{.id = job.id, .refusal = reason});
+    } else if (own != collections_.end() && !own->second.verdict) {
+      own->second.verdict = Status::Unavailable("this node can't compute the answer: " + reason);
+    }
+    return true;
+  });
+  for (auto& [id, collection] : collections_) {
+    if (!collection.verdict) {
+      Evaluate(&collection);
+    }
+    if (!collection.verdict && core_.now >= collection.asked_at + core_.AtLeast(kAskAgainAfter)) {
+      Ask(id, &collection);
+    }
+  }
+  std::erase_if(collections_, [this](const auto& each) {
+    const Collection& collection = each.second;
+    return collection.is_taken && (core_.now >= collection.deadline || Awaited(collection).empty());
+  });
+  std::erase_if(mismatches_, [this](const auto& each) {
+    return core_.now >= each.second.at + kMismatchShownFor;
+  });
+}
+
+}  // namespace cairn::replica

@@ -1,0 +1,111 @@
+#pragma once
+// Collects the signatures of a majority under a statement (core/chain/statement.h), and answers the peers that do
+// the same.
+//
+// S1: a node signs only under a head whose root it has itself, and only an answer that it has computed from
+// its own applied blocks (statement_maker.h).
+// S2: peers get the question, and return a digest and a signature. A digest that differs from the majority's
+// shows a wrong state. It is reported and never collected, also if it arrives after the proof is complete.
+// The outvoted node is notified, and asks the others the same question. It stops and rebuilds its state only
+// when it has itself verified the signatures of a majority, and of at least two peers, under another answer.
+// S3: a node works on a bounded number of statements, each for a bounded time.
+
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "core/replica/core.h"
+#include "core/replica/proofs/heads.h"
+#include "core/replica/proofs/statement_maker.h"
+
+namespace cairn::replica {
+
+/// The most statements that a node computes at once for itself, and for each peer.
+inline constexpr std::size_t kMaxOpenStatements = 32;
+
+class Statements {
+ public:
+  using Id = std::uint64_t;
+  struct Mismatch {
+    std::string message;
+    Micros at = 0;
+    /// If false, the answer differs only from this node's, and either of the two may be wrong.
+    bool is_outvoted = false;
+  };
+
+  /// Owns neither argument.
+  Statements(Core& core, const Heads& heads) : core_(core), heads_(heads) {}
+
+  /// Starts to collect a statement under a head that this node has collected. Returns nothing if too many
+  /// are open.
+  [[nodiscard]] std::optional<Id> Begin(const chain::Head& head, const chain::Question& question);
+  /// Returns nothing until the collection ends, which takes a few seconds at most. The error is kIntegrity
+  /// if the majority contradicts this node, and kUsage if too many nodes run an older release.
+  [[nodiscard]] std::optional<Result<chain::SignedStatement>> Take(Id id);
+
+  /// Computes and signs answers until the time is up. The driver calls it in each turn while is_busy().
+  void Work(const StatementSources& sources, const std::function<bool()>& time_is_up);
+  [[nodiscard]] bool is_busy() const { return !jobs_.empty(); }
+  /// Whether Work can make progress without a further event.
+  [[nodiscard]] bool HasWork() const { return is_busy() && can_progress_; }
+  [[nodiscard]] bool IsIdle() const { return jobs_.empty() && open_ == 0; }
+
+  void OnAsk(NodeId from, const AskStatement& ask);
+  void OnReply(NodeId from, const StatementReply& reply);
+  void Tick();
+
+  /// The nodes whose answers have differed within the last hour.
+  [[nodiscard]] const std::map<NodeId, Mismatch>& mismatches() const { return mismatches_; }
+  /// The number of differing answers since the start.
+  [[nodiscard]] std::uint64_t mismatch_count() const { return mismatch_count_; }
+
+ private:
+  struct Job {
+    NodeId asker = 0;
+    Id id = 0;
+    Micros deadline = 0;
+    StatementMaker maker;
+  };
+  struct Collection {
+    chain::Head head;
+    chain::Question question;
+    Signers signers;
+    Micros deadline = 0;
+    Micros asked_at = 0;
+    std::map<NodeId, StatementReply> answers = {};  // with a valid signature, and this node's own
+    std::map<NodeId, std::string> refusals = {};
+    std::set<NodeId> reported = {};
+    chain::SignedStatement statement = {};
+    std::optional<Status> verdict = {};
+    bool is_taken = false;
+  };
+
+  [[nodiscard]] Micros Deadline() const;
+  /// Returns the signers that have not replied, but can be expected to.
+  [[nodiscard]] std::vector<NodeId> Awaited(const Collection& collection) const;
+  void Ask(Id id, Collection* collection);
+  /// Collects the answers to a disputed question, only to compare them with this node's.
+  void Recheck(const chain::Head& head, const chain::Question& question);
+  void Finish(Job* job, const Status& status, const StatementSources& sources);
+  /// Compares the answers, and sets the verdict if it is known.
+  void Evaluate(Collection* collection);
+  [[nodiscard]] Status ExplainFailure(const Collection& collection) const;
+  void Report(NodeId node, bool is_outvoted, Collection* collection);
+
+  Core& core_;
+  const Heads& heads_;
+  std::list<Job> jobs_;
+  bool can_progress_ = false;
+  std::map<Id, Collection> collections_;
+  std::size_t open_ = 0;  // collections that are not taken
+  std::map<NodeId, Mismatch> mismatches_;
+  std::uint64_t mismatch_count_ = 0;
+  std::optional<Id> recheck_;
+  bool is_state_wrong_ = false;
+};
+
+}  // namespace cairn::replica

@@ -1,0 +1,543 @@
+#include "core/replica/replica.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/common/check.h"
+#include "base/common/limits.h"
+#include "core/replica/upgrade.h"
+
+namespace cairn::replica {
+namespace {
+
+/// How many times a failed election doubles the time for the next one.
+constexpr unsigned kMostDoublings = 3;
+/// With more messages waiting for the next write, the replica takes no further event.
+constexpr std::size_t kMostHeldMessages = 64;
+/// A busy node stores its decided slot with the next block. After this time without a commit, the slot
+/// gets a commit of its own, so that a restart without a majority still replays the last writes.
+constexpr Micros kStoreDecidedAfter = kSecond;
+
+template <typename T>
+void MoveInto(std::vector<T>& from, std::vector<T>& to) {
+  to.insert(to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end()));
+  from.clear();
+}
+
+}  // namespace
+
+Replica::Replica(Options options, const Recovered& recovered, kv::StateMachine* machine, Micros now)
+    : core_(std::move(options), recovered, machine, now),
+      disks_(core_),
+      requests_(
+          core_, disks_, [this] { return Assess(); }, [this] { return Doubted(); }),
+      transfer_(core_, disks_, recovered, [this] { StepDown(); }),
+      heads_(core_, recovered.heads),
+      fencing_(core_, heads_, recovered,
+               [this]() -> std::optional<Micros> {
+                 return core_.leader && IsSatisfied() ? std::optional(leads_since_) : std::nullopt;
+               }),
+      durable_(recovered.head),
+      idle_from_(now),
+      greatest_round_(core_.acceptor.promised().round) {}
+
+// --- the turn
+
+void Replica::Advance(Micros now, Micros wall) {
+  CAIRN_CHECK(now >= core_.now, "a monotonic clock does not go back");
+  core_.now = now;
+  core_.wall = wall;
+  if (writing_since_) {
+    core_.election.NoteSyncSoFar(now - *writing_since_);
+  }
+  requests_.Advance();
+  disks_.backpressure().Advance();
+}
+
+void Replica::Tick(Micros now, Micros wall) {
+  Advance(now, wall);
+  HandOnRequests();
+  if (core_.leader) {
+    AskAll();
+    KeepLeading();
+    if (StuckOnFullDisks()) {
+      requests_.RefuseReadsForWantOfRoom();
+    }
+  } else {
+    ConsiderElection();
+  }
+  // A long wait delays the answers to keep-alives, so leases must not age meanwhile.
+  requests_.lease_times().Tick(core_.leader && IsSatisfied() &&
+                               backpressure().current_wait() < core_.options.timing.silence);
+  requests_.LookAtLeases();
+  if (candidate_ && candidate_->HasPromised(core_.options.self) && core_.now >= next_prepare_) {
+    SendPrepares();
+  }
+  if (core_.now >= core_.beat_at + core_.options.timing.heartbeat ||
+      IsSatisfied() != was_satisfied_) {
+    SendHeartbeats();
+    requests_.reads().Forget(core_.now - std::min(core_.now, core_.options.timing.expire));
+  }
+  requests_.GiveUpWaiting();
+  fencing_.Tick();
+  transfer_.Tick();
+  heads_.Tick();
+  statements_.Tick();
+  FollowMembers();
+}
+
+void Replica::Step(const Inbound& inbound) {
+  if (Ended() || inbound.from == core_.options.self) {
+    return;
+  }
+  core_.refusal = api::Refusal::kNone;
+  if (VersionToRead(inbound.message) > core_.options.speaks) {
+    return;  // like a message that this program can't decode
+  }
+  if (!Accepts(inbound)) {
+    core_.refusal = api::Refusal::kReplaced;
+    return;
+  }
+  if (!core_.IsPeer(inbound.from)) {
+    core_.Welcome(inbound.from);
+  }
+  core_.election.OnWord(inbound.from, inbound.incarnation, inbound.stamp.life, core_.now);
+  Dispatch(inbound);
+  FollowMembers();
+  // R1: a node that has promised a higher ballot than its own no longer leads or stands.
+  if (core_.leader && core_.leader->ballot() != core_.acceptor.promised()) {
+    StopLeading();
+  }
+  if (candidate_ && candidate_->ballot() != core_.acceptor.promised()) {
+    candidate_.reset();
+  }
+}
+
+bool Replica::Accepts(const Inbound& inbound) {
+  const Fencing::Verdict verdict = fencing_.Judge(inbound);
+  if (verdict.era_changed) {
+    // What peers have sent so far is of a lost history, which may continue the restored blocks.
+    transfer_.Forget();
+    core_.election.ForgetHeartbeats();
+    candidate_.reset();
+  }
+  if (verdict.step_down) {
+    StepDown();
+    ack_to_ = 0;
+  }
+  return verdict.accept;
+}
+
+Effects Replica::TakeEffects() {
+  if (Ended()) {
+    return {};
+  }
+  SealBlocks();
+  StartProbe();
+  TellWatched();
+  if (writing_since_) {
+    CAIRN_CHECK(core_.acceptor.only_appended(), "R6: only new blocks collect during a commit");
+    Effects effects = std::exchange(core_.effects, {});
+    core_.effects.after_sync = std::exchange(effects.after_sync, {});
+    return effects;
+  }
+  const bool must_write = transfer_.PrepareWrite();
+  paxos::Acceptor::Changes changes = core_.acceptor.TakeChanges();
+  if (changes.any || must_write || ShouldStoreDecided()) {
+    core_.effects.write.needed = true;
+    core_.effects.write.is_idle = !changes.any && !must_write;
+    core_.effects.write.promise = changes.promise;
+    core_.effects.write.head = {core_.acceptor.promised(), core_.acceptor.accepted(),
+                                core_.log().tip(), core_.log().decided()};
+    core_.effects.write.blocks = std::move(changes.blocks);
+    transfer_.CompleteWrite();
+    core_.effects.write.only_appends =
+        changes.only_appends && core_.Formed() && !Ended() && core_.effects.write.repaired.empty();
+    writing_since_ = core_.now;
+  }
+  return std::exchange(core_.effects, {});
+}
+
+bool Replica::ShouldStoreDecided() const {
+  // The leader goes first. If all disks stall, its followers then stall too, and do not replace it.
+  const Micros due = idle_from_ + (core_.leader ? kStoreDecidedAfter * 3 / 4 : kStoreDecidedAfter);
+  // R7: a suspected old copy must not raise the number of commits by which its peers recognize it.
+  return core_.log().decided() > durable_.decided && core_.now >= due && disks_.HasRoom() &&
+         !Doubted();
+}
+
+bool Replica::AwaitsCommit() const {
+  // A disk that stalls must stop the loop, too: the health checks and the watchdog look at its turns.
+  return writing_since_ &&
+         (Ended() || core_.now - *writing_since_ >= core_.options.timing.stall ||
+          !core_.acceptor.only_appended() || core_.acceptor.unwritten_bytes() > kMaxBlockBytes ||
+          core_.effects.after_sync.size() > kMostHeldMessages);
+}
+
+void Replica::OnDurable(Effects* effects) {
+  CAIRN_CHECK(effects->write.needed == writing_since_.has_value(),
+              "writes become durable in order");
+  if (writing_since_) {
+    // After a slow commit the next block comes late, because the other disks may be slow too.
+    idle_from_ = core_.now + (core_.now - *writing_since_);
+  }
+  writing_since_.reset();
+  if (Ended()) {
+    effects->after_sync.clear();
+    return;
+  }
+  CAIRN_CHECK(!core_.acceptor.changed() || effects->write.only_appends,
+              "a turn ends before the next one thinks, unless its write only appends");
+  if (effects->write.needed) {
+    durable_ = effects->write.head;
+    transfer_.OnDurable(durable_.decided);
+  }
+  if (!core_.acceptor.only_appended()) {
+    return;  // This write describes an older log or ballot. The votes follow the next one.
+  }
+  if (core_.leader) {
+    core_.leader->OnAccepted(core_.options.self, core_.options.incarnation, durable_.tip);
+    CountVotes();
+    TellWatched();
+  }
+  if (candidate_ && !candidate_->HasPromised(core_.options.self)) {
+    const paxos::Log& log = core_.log();
+    candidate_->OnPromise(
+        core_.options.self, core_.options.incarnation,
+        {candidate_->ballot(), core_.acceptor.accepted(), log.tip(), log.decided(), {}}, log);
+    WeighPromises();
+  }
+  Acknowledge();
+  FollowMembers();
+  TakeMessages(&effects->after_sync);
+}
+
+void Replica::Acknowledge() {
+  // A node that has just become leader says nothing about a log that its next write replaces.
+  if (ack_to_ == 0 || Doubted() || !core_.acceptor.only_appended()) {
+    return;
+  }
+  const Slot tip = std::min(core_.acceptor.matched(), durable_.tip);
+  accepted_.Said({core_.acceptor.accepted(), tip}, RepeatAfter(), core_.now);
+  core_.SendEarly(ack_to_, paxos::Accepted{core_.acceptor.accepted(), tip});
+  if (tip == core_.acceptor.matched()) {
+    ack_to_ = 0;
+  }
+}
+
+void Replica::Apply(Effects* effects) {
+  if (Ended()) {
+    return;
+  }
+  ApplyDecided(effects);
+  if (Ended()) {
+    return;
+  }
+  transfer_.AfterApply();
+  requests_.ServeReads();
+  requests_.ServeAdmins([this](const Reads::Pending& call) { return Pursue(call); });
+  RunHandover();
+  heads_.Run();
+  ProposeMembers();
+  core_.acceptor.Trim(core_.machine->applied(), core_.options.recent_blocks, kRecentBytes);
+  HandOver(effects);
+}
+
+void Replica::TakeMessages(std::vector<Outbound>* messages) {
+  if (core_.acceptor.only_appended()) {
+    MoveInto(core_.effects.before_sync, *messages);
+  }
+  if (!core_.acceptor.changed() && !writing_since_) {
+    MoveInto(core_.effects.after_sync, *messages);
+  }
+}
+
+void Replica::HandOver(Effects* effects) {
+  // A discard that waited could meet a file that the driver has finished and reported meanwhile.
+  MoveInto(core_.effects.discard, effects->discard);
+  if (writing_since_ ? !core_.acceptor.only_appended() : core_.acceptor.changed()) {
+    return;  // a new leader must write its log first: the rest goes with the next turn
+  }
+  TakeMessages(&effects->after_apply);
+  MoveInto(core_.effects.serve, effects->serve);
+  MoveInto(core_.effects.serve_parts, effects->serve_parts);
+  MoveInto(core_.effects.file, effects->file);
+  MoveInto(core_.effects.answers, effects->answers);
+  MoveInto(core_.effects.applied, effects->applied);
+  MoveInto(core_.effects.sign, effects->sign);
+  MoveInto(core_.effects.keep, effects->keep);
+}
+
+bool Replica::HasWork() const {
+  if (Ended()) {
+    return false;
+  }
+  const bool can_seal = MaySeal() && !requests_.IsBatching();
+  const bool can_probe = core_.leader && requests_.reads().waiting() &&
+                         !core_.leader->ProbeUnderWay() && core_.leader->Ready(core_.log()) &&
+                         core_.Formed();
+  const bool needs_the_disk =
+      core_.acceptor.changed() || !core_.effects.after_sync.empty() || transfer_.HasWork();
+  return (writing_since_ ? AwaitsCommit() : needs_the_disk) || can_seal || can_probe ||
+         MustApply() || requests_.HasReadyRead() || !core_.effects.before_sync.empty() ||
+         !core_.effects.answers.empty() || !core_.effects.serve.empty() ||
+         !core_.effects.sign.empty() || !core_.effects.keep.empty() ||
+         !core_.effects.serve_parts.empty() || !core_.effects.file.empty() ||
+         !core_.effects.discard.empty();
+}
+
+bool Replica::IsIdle() const {
+  const paxos::Log& log = core_.log();
+  const bool told = std::ranges::all_of(
+      sent_, [&](const auto& sent) { return !core_.leader || sent.second == log.tip(); });
+  // A follower whose leader misses a heartbeat must notice in time if others follow.
+  const NodeId leader = core_.leader ? 0 : core_.LeaderHint();
+  const bool hears = leader == 0 || core_.now <= core_.election.HeardAt(leader) +
+                                                     3 * core_.options.timing.heartbeat;
+  const Member* const own = core_.members().Find(core_.options.self);
+  const bool has_its_role =
+      !core_.members().open && (IsVoter() || (own != nullptr && own->role == MemberRole::kLearner));
+  return was_satisfied_ && core_.now - followed_since_ >= core_.options.timing.settled && told &&
+         hears && log.tip() == log.decided() && beat_decided_ == log.decided() &&
+         core_.machine->applied() == log.decided() && core_.GoalSlot() <= log.decided() &&
+         requests_.empty() && !transfer_.busy() && has_its_role && !writing_since_ &&
+         statements_.IsIdle() && !HasWork();
+}
+
+bool Replica::IsBatching() const { return MaySeal() && requests_.IsBatching(); }
+
+void Replica::HandOnRequests() {
+  // While the cluster forms, a leader can decide nothing: treat requests as if there were none.
+  const NodeId leader = core_.Formed() ? core_.LeaderHint() : 0;
+  Ballot ballot;
+  if (core_.leader && leader != 0) {
+    ballot = core_.leader->ballot();
+  } else if (leader != 0) {
+    ballot = core_.election.Last(leader)->promised;
+  }
+  requests_.Follow(leader, ballot);
+  if (std::exchange(followed_, ballot) != ballot) {
+    followed_since_ = core_.now;
+  }
+}
+
+void Replica::FollowMembers() {
+  core_.FollowMembers();
+  if (std::exchange(contacts_number_, contacts().number) == contacts().number) {
+    return;
+  }
+  next_prepare_ = core_.now;  // a candidate asks its new peers at once
+  std::erase_if(sent_, [this](const auto& sent) { return !core_.IsPeer(sent.first); });
+  for (const NodeId node : core_.election.peers()) {
+    sent_.try_emplace(node, core_.log().tip());  // a new peer says what it lacks
+  }
+}
+
+void Replica::SetRoom(Room room) {
+  if (disks_.SetRoom(room)) {
+    core_.beat_at = 0;  // heartbeats go out at once: the leader must know
+  }
+}
+
+// --- roles
+
+bool Replica::IsVoter() const {
+  return !core_.MustNotForm() && !Doubted() &&
+         core_.acceptor.IsVoter(core_.options.self, core_.options.incarnation);
+}
+
+bool Replica::IsSatisfied() const {
+  if (core_.leader) {
+    return core_.HasQuorum(core_.members(), [this](NodeId node) {
+      return node == core_.options.self ||
+             core_.election.Last(node)->promised <= core_.leader->ballot();
+    });
+  }
+  return !candidate_ && (core_.LeaderHint() != 0 || core_.now < hopeful_until_);
+}
+
+void Replica::KeepLeading() {
+  if (!IsVoter() || core_.BesideACluster()) {
+    // R7: it led as a newcomer, and now knows that a chain exists. Or R12: its removal is decided.
+    StopLeading();
+    return;
+  }
+  if (!IsSatisfied()) {
+    // R8: a leader that lost its majority steps down, and its heartbeats say so.
+    if (unsupported_since_ == 0) {
+      unsupported_since_ = core_.now;
+    } else if (core_.now - unsupported_since_ > core_.AtLeast(core_.options.timing.deference)) {
+      StopLeading();
+    }
+    return;
+  }
+  unsupported_since_ = 0;
+  if ((!disks_.MayLead() && disks_.MajorityHasReserve()) || backpressure().IsHung()) {
+    StopLeading();  // the others can go on without this disk
+    return;
+  }
+  if (handover_.active()) {
+    return;  // the successor's greater ballot is no reason to stand, and no block is sealed
+  }
+  if (core_.now >= next_stand_ &&
+      core_.election.SomeoneIsStuckAbove(core_.leader->ballot(), greatest_round_, core_.now)) {
+    BeginElection();
+    return;
+  }
+  if (disks_.HasRoom()) {
+    ProposeForming();
+  }
+  if (disks_.HasRoom() || disks_.MayUseReserve()) {
+    ProposeReadmission();
+    ProposeSigners();
+  }
+  ProposePruning();
+}
+
+void Replica::ConsiderElection() {
+  // A node whose disk is full leads only if too few nodes have room for writes, and then for reads.
+  const paxos::Log& log = core_.log();
+  const bool able = disks_.MayLead() || (disks_.HasNone() && !disks_.MajorityHasReserve() &&
+                                         !core_.election.LongerNeighbour(core_.acceptor.accepted(),
+                                                                         log.tip(), core_.now));
+  const bool may_stand = IsVoter() && !handover_.leaving() && able && !core_.BesideACluster() &&
+                         !IsSatisfied() && !core_.election.NeighbourContent(core_.now) &&
+                         core_.HasLinkedQuorum() && core_.GreatestBase() <= log.decided();
+  if (core_.LeaderHint() != 0 && tries_ > 0) {
+    tries_ = 0;
+    next_stand_ = 0;
+  }
+  if (!may_stand || backpressure().IsHung()) {
+    unled_since_ = 0;
+    return;
+  }
+  if (unled_since_ == 0) {
+    unled_since_ = core_.now;
+    const bool defer =
+        core_.election.BetterNeighbour(core_.acceptor.accepted(), log.tip(), core_.now);
+    const Micros lead = core_.AtLeast(core_.options.timing.deference);
+    next_stand_ = std::max(next_stand_, core_.now + (defer ? lead + core_.Random(lead) : 0));
+  }
+  if (core_.now >= next_stand_) {
+    BeginElection();
+  }
+}
+
+void Replica::Campaign() {
+  if (IsVoter()) {
+    BeginElection();
+  }
+}
+
+void Replica::BeginElection() {
+  const std::uint64_t round = std::max(greatest_round_, core_.acceptor.promised().round) + 1;
+  if (round > kMaxRound) {
+    return;  // every node would refuse it
+  }
+  if (core_.leader) {
+    StopLeading();
+  }
+  const Ballot ballot{round, core_.options.self, core_.options.incarnation};
+  greatest_round_ = round;
+  core_.acceptor.StartBallot(ballot);
+  candidate_.emplace(ballot);
+  // Each failed election leaves more time for the next one, whichever node begins it: the messages
+  // of an abandoned election delay those of the next.
+  const Micros time = core_.ElectionTime() << std::min(tries_, kMostDoublings);
+  ++tries_;
+  next_stand_ = core_.now + time + core_.Random(time);
+  prepare_pause_ = core_.AtLeast(core_.options.timing.heartbeat);
+  SendPrepares();
+}
+
+void Replica::SendPrepares() {
+  // These are sent after the sync: this node's own promise must be durable before it asks others,
+  // so that no ballot is ever used twice.
+  const paxos::Log& log = core_.log();
+  next_prepare_ = core_.now + prepare_pause_;
+  prepare_pause_ *= 2;
+  for (const NodeId node : core_.election.peers()) {
+    if (!candidate_->HasPromised(node)) {
+      core_.Send(node, paxos::Prepare{candidate_->ballot(), log.decided(),
+                                      core_.acceptor.accepted(), log.tip(), log.tip_hash()});
+    }
+  }
+}
+
+void Replica::StopLeading() {
+  core_.leader.reset();
+  handover_.OnStopLeading();
+  unsupported_since_ = 0;
+  unled_since_ = 0;
+  requests_.OnStopLeading();
+}
+
+void Replica::StepDown() {
+  if (core_.leader) {
+    StopLeading();
+  }
+  candidate_.reset();
+}
+
+paxos::Heartbeat Replica::Beat() const {
+  const paxos::Log& log = core_.log();
+  // A node that leaves a cluster without a leader says that it hears nobody. So the others, also those
+  // that know no `leaving`, stand at once and do not defer to it.
+  const bool stands_aside = handover_.leaving() && !IsSatisfied() && !core_.leader;
+  paxos::Heartbeat beat{.promised = core_.acceptor.promised(),
+                        .leading = core_.leader.has_value(),
+                        .satisfied = was_satisfied_,
+                        .heard = stands_aside ? 0 : core_.election.HeardMask(core_.now),
+                        .accepted = core_.acceptor.accepted(),
+                        .tip = log.tip(),
+                        .decided = log.decided(),
+                        .full = !disks_.HasRoom(),
+                        .sent = core_.now,
+                        .signer_key = core_.options.key,
+                        .watched = core_.now < watched_until_,
+                        .speaks = core_.options.speaks,
+                        .version = VersionToTell(core_),
+                        .leaving = handover_.leaving(),
+                        .base = core_.base.slot,
+                        .reserve = !disks_.HasRoom() && !disks_.HasNone(),
+                        .kept = heads_.stored(),
+                        .wall = core_.wall,
+                        .signs_statements = true,
+                        .signs_changes = true};
+  transfer_.pruning().Tell(&beat);
+  return beat;
+}
+
+void Replica::SendHeartbeats() {
+  if (writing_since_) {
+    // Heartbeats wait for the disk, which shows a stall to the peers. Only the newest ones are kept.
+    std::erase_if(core_.effects.after_sync, [](const Outbound& held) {
+      const auto* const beat = std::get_if<paxos::Heartbeat>(&held.message);
+      return beat != nullptr && !beat->behind_blocks;
+    });
+  }
+  was_satisfied_ = IsSatisfied();
+  paxos::Heartbeat beat = Beat();
+  core_.beat_at = core_.now;
+  beat_decided_ = beat.decided;
+  // A follower that gets this one behind the blocks, and lacks some, says so.
+  const Repetition::Word tip = {beat.promised, beat.tip};
+  const bool also_behind_blocks =
+      core_.leader && tip_said_.IsDue(tip, core_.options.timing.heartbeat / 2, core_.now);
+  if (also_behind_blocks) {
+    tip_said_.Said(tip, core_.options.timing.heartbeat / 2, core_.now);
+  }
+  for (const NodeId node : core_.election.peers()) {
+    core_.election.Echo(node, core_.now, &beat.echo, &beat.held);
+    beat.forked = fencing_.ForkedRunOf(node);
+    core_.Send(node, beat);
+    if (also_behind_blocks) {
+      beat.behind_blocks = true;
+      core_.Send(node, beat);
+      beat.behind_blocks = false;
+    }
+  }
+}
+
+}  // namespace cairn::replica

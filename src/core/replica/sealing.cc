@@ -1,0 +1,124 @@
+// Sealing the leader's blocks, telling what is decided, confirming reads by a quorum (R9), and applying
+// decided blocks.
+
+#include <utility>
+
+#include "base/common/check.h"
+#include "base/common/limits.h"
+#include "core/chain/block_format.h"
+#include "core/replica/replica.h"
+
+namespace cairn::replica {
+
+BlockPtr Replica::Seal(std::vector<Request> requests) {
+  const paxos::Log& log = core_.log();
+  BlockPtr block =
+      chain::Seal(log.tip() + 1, log.tip_hash(), core_.BlockTime(), std::move(requests));
+  core_.paced_at = core_.now;
+  return block;
+}
+
+bool Replica::MaySeal() const {
+  const paxos::Log& log = core_.log();
+  // During a commit, requests collect for one larger block: it could not be decided any sooner.
+  return core_.leader && !writing_since_ && !handover_.active() && !changes_.HoldsBlocks() &&
+         core_.Formed() && requests_.queued() && disks_.MayLead() &&
+         log.tip() - log.decided() < core_.options.max_slots_in_flight &&
+         !core_.machine->paused() && backpressure().MaySeal();
+}
+
+void Replica::SealBlocks() {
+  if (!core_.leader || !core_.Formed() || core_.acceptor.accepted() != core_.leader->ballot()) {
+    return;
+  }
+  if (requests_.queued() && !disks_.RoomForWrites()) {
+    requests_.RefuseWritesForWantOfRoom();
+  }
+  if (!disks_.MayLead()) {
+    return;  // another node will lead in a moment
+  }
+  const paxos::Log& log = core_.log();
+  std::size_t bytes = 0;  // a turn must hash, send and write each of them
+  while (MaySeal() && !requests_.IsBatching() && bytes < core_.options.max_block_bytes) {
+    std::vector<Request> batch = requests_.TakeBatch(log.tip() + 1);
+    if (batch.empty()) {
+      return;  // refusing them was the work of a block
+    }
+    core_.acceptor.Extend(Seal(std::move(batch)));
+    SpreadBlocks();
+    told_decided_ = log.decided();
+    bytes += log.tip_block().encoded.size();
+  }
+}
+
+bool Replica::IsWatched(NodeId node) const {
+  const paxos::Heartbeat* const last = core_.election.Last(node);
+  return last != nullptr && last->watched;
+}
+
+void Replica::TellWatched() {
+  const paxos::Log& log = core_.log();
+  const bool follows_soon =
+      !writing_since_ && (log.tip() != log.decided() || (MaySeal() && !requests_.IsBatching()));
+  if (!core_.leader || log.decided() == told_decided_ || follows_soon ||
+      core_.acceptor.changed()) {  // R6: not before it is durable
+    return;
+  }
+  told_decided_ = log.decided();
+  paxos::Heartbeat beat = Beat();
+  beat.behind_blocks = true;  // the follower must have them before
+  for (const NodeId node : core_.election.peers()) {
+    if (IsWatched(node) && core_.election.Heard(node, core_.now)) {
+      core_.SendEarly(node, beat);
+    }
+  }
+}
+
+void Replica::ApplyDecided(Effects* effects) {
+  if (MustApply()) {
+    requests_.OnDecided();
+  }
+  std::size_t requests = 0;
+  std::size_t bytes = 0;
+  kv::KeyBudget keys(core_.options.keys_a_turn);
+  // What has waited for a block gets its turn before the next one can pause.
+  const Slot last = core_.machine->paused() ? core_.machine->applied() + 1 : LastToApply();
+  while (core_.machine->applied() < last && requests < kRequestsATurn && bytes < kBytesATurn &&
+         !keys.IsSpent() && !core_.machine->MayWait()) {
+    const BlockPtr block = core_.log().At(core_.machine->applied() + 1);
+    CAIRN_CHECK(block != nullptr, "a block is in memory until it is applied");
+    const std::optional<std::vector<kv::Outcome>> outcomes = core_.machine->Apply(block, &keys);
+    if (!outcomes) {
+      return;
+    }
+    requests += outcomes->size();
+    bytes += block->encoded.size();
+    requests_.OnApplied(*block, *outcomes);
+    heads_.OnApplied(*block);
+    core_.effects.applied.push_back({block->slot(), block->hash});
+    effects->take = transfer_.OnApplied(*block) ? block->slot() : 0;
+    if (effects->take != 0 || Ended()) {
+      return;
+    }
+  }
+}
+
+void Replica::StartProbe() {
+  Reads& reads = requests_.reads();
+  requests_.lease_times().Run();
+  reads.AdmitLeases(requests_.lease_times().Serves());
+  if (!core_.leader || !core_.Formed() || !reads.waiting() || core_.leader->ProbeUnderWay() ||
+      !core_.leader->Ready(core_.log())) {
+    return;
+  }
+  requests_.BeginRound();
+  const std::uint64_t number = core_.leader->StartProbe();
+  SpreadProbe();
+  // Alone, this node is a quorum.
+  if (core_.leader->OnProbeAck(core_.options.self, core_.options.incarnation, number,
+                               core_.log())) {
+    reads.EndRound();
+  }
+}
+
+}  // namespace cairn::replica

@@ -1,0 +1,110 @@
+#include "core/replica/transfer/prune_planner.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace cairn::replica {
+namespace {
+
+/// A leader waits so many election times before it replaces a checkpoint. Each replacement in a row doubles
+/// the wait, to five minutes or so: what made the files fail, such as a full disk, may last.
+constexpr Micros kElectionsToReplace = 4;
+constexpr unsigned kMostReplaceDoublings = 8;
+
+}  // namespace
+
+void PrunePlanner::OnApplied(const Block& block) {
+  const kv::Retention& retention = core_.machine->retention();
+  bytes_ += block.encoded.size();
+  if (retention.pending.slot == block.slot()) {
+    bytes_to_pending_ = bytes_;
+    replace_at_.reset();
+  } else if (retention.agreed_at == block.slot()) {
+    bytes_ -= std::exchange(bytes_to_pending_, 0);
+    replaced_ = 0;
+  }
+}
+
+bool PrunePlanner::IsDue(std::uint64_t last_bytes) const {
+  const kv::Retention& retention = core_.machine->retention();
+  // The last kPrune alone is no reason: an idle cluster comes to rest.
+  if (retention.policy.kind == RetentionPolicy::Kind::kAll ||
+      core_.machine->applied() <= retention.agreed.slot + 1) {
+    return false;
+  }
+  const bool has_shrunk =
+      live_bytes_ && last_bytes > 2 * *live_bytes_ + core_.options.checkpoint_bytes;
+  return retention.policy.kind == RetentionPolicy::Kind::kPeriod ||
+         bytes_ >= std::max(core_.options.checkpoint_bytes, 2 * last_bytes) ||
+         (core_.machine->compacted() > retention.agreed.revision &&
+          (has_shrunk || !disks_.RoomForWrites()));
+}
+
+bool PrunePlanner::PolicyAllows() const {
+  const kv::Retention& retention = core_.machine->retention();
+  switch (retention.policy.kind) {
+    case RetentionPolicy::Kind::kCompacted:
+      return retention.ordered || core_.machine->compacted() >= retention.pending.revision;
+    case RetentionPolicy::Kind::kPeriod:
+      return retention.ordered ||
+             core_.BlockTime() >= retention.pending.time + retention.policy.seconds * kSecond;
+    case RetentionPolicy::Kind::kAll:
+      break;
+  }
+  return retention.ordered;
+}
+
+std::optional<Request> PrunePlanner::Conclude(const CheckpointVotes& votes) {
+  const kv::Retention& retention = core_.machine->retention();
+  if (votes.Agree() && PolicyAllows()) {
+    return PruneRequest({retention.pending.slot, votes.digest, retention.pending.revision});
+  }
+  // A new checkpoint does not make different states equal, and under a period it begins a new wait. So
+  // absent voters have time to return until the checkpoint is needed.
+  const std::size_t may_return = PolicyAllows() ? 0 : votes.absent;
+  if (votes.lost == 0 || votes.named + votes.coming + may_return >= votes.quorum) {
+    replace_at_.reset();
+    return std::nullopt;
+  }
+  if (!replace_at_) {
+    replace_at_ = core_.now + (kElectionsToReplace * core_.ElectionTime() << replaced_);
+  }
+  if (core_.now < *replace_at_) {
+    return std::nullopt;
+  }
+  replace_at_.reset();
+  replaced_ = std::min(replaced_ + 1, kMostReplaceDoublings);
+  return CheckpointRequest({retention.ordered});
+}
+
+std::string PrunePlanner::Waits(const CheckpointVotes& votes) const {
+  const kv::Retention& retention = core_.machine->retention();
+  const std::string checkpoint = "the checkpoint of slot " + std::to_string(retention.pending.slot);
+  if (votes.named + votes.coming + votes.lost + votes.absent < votes.quorum) {
+    return "a majority with one digest for " + checkpoint + ": the states of the nodes differ";
+  }
+  if (!PolicyAllows()) {
+    return retention.policy.kind == RetentionPolicy::Kind::kPeriod
+               ? checkpoint + " to be " + NameOfPolicy(retention.policy) + " old"
+               : "a compaction to revision " + std::to_string(retention.pending.revision);
+  }
+  if (!votes.MayAgree() && !votes.Agree() && !disks_.RoomForWrites()) {
+    return "free space for " + checkpoint +
+           ", which holds all keys: delete keys, or enlarge the disks";
+  }
+  return votes.Agree()      ? "the leader to record " + checkpoint
+         : votes.MayAgree() ? "a majority to write " + checkpoint
+         : votes.lost > 0   ? "a new checkpoint, because no majority could write " + checkpoint
+                            : "more nodes with the same digest for " + checkpoint;
+}
+
+bool AwaitsRetentionRecord(const Core& core) {
+  for (Slot slot = core.machine->applied() + 1; slot <= core.log().tip(); ++slot) {
+    if (std::ranges::any_of(core.log().At(slot)->requests, IsOfRetention, &Request::op)) {
+      return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace cairn::replica

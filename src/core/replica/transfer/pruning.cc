@@ -1,0 +1,214 @@
+#include "core/replica/transfer/pruning.h"
+
+#include <utility>
+#include <vector>
+
+namespace cairn::replica {
+
+Pruning::Pruning(Core& core, const Disks& disks, Install& install, const Recovered& recovered)
+    : core_(core),
+      disks_(disks),
+      install_(install),
+      planner_(core, disks, recovered.block_bytes),
+      durable_(recovered.head.decided) {
+  for (const HeldFile& file : recovered.files) {
+    files_[file.slot] = file;
+  }
+}
+
+bool Pruning::OnApplied(const Block& block) {
+  const Slot slot = block.slot();
+  planner_.OnApplied(block);
+  if (retention().agreed_at != slot && retention().pending.slot != slot) {
+    return false;
+  }
+  Run();
+  // Only the target can still be unfinished, and it goes first. A checkpoint below a peer's base is
+  // outdated.
+  if (retention().pending.slot != slot || differs_ != 0 || taking_ != 0 || files_.contains(slot) ||
+      install_.Fetches(slot) || core_.GreatestBase() > slot || disks_.HasNone()) {
+    return false;
+  }
+  taking_ = slot;
+  install_.Avoid(taking_);
+  return true;
+}
+
+void Pruning::OnTaken(const HeldFile& file) {
+  if (taking_ == file.slot) {
+    taking_ = 0;
+  }
+  if (!file.digest.IsZero()) {
+    files_[file.slot] = file;
+    // The file may have been finished just after it was given up. Run decides anew whether it is needed.
+    std::erase(core_.effects.discard, file.slot);
+  }
+}
+
+void Pruning::Run() {
+  const Slot base = core_.base.slot;
+  files_.erase(files_.begin(), files_.lower_bound(base));
+  if (target_ && (target_->base.slot <= base || !HasOrTakes(target_->base.slot) ||
+                  IsOrphan(target_->base.slot, target_->agreed_at))) {
+    target_.reset();
+  }
+  const Base agreed = Agreed();
+  if (!target_ && agreed.slot > base && HasOrTakes(agreed.slot) &&
+      !IsOrphan(agreed.slot, retention().agreed_at)) {
+    target_ = Target{agreed, retention().agreed_at, core_.now};
+  }
+  Compare(agreed.slot, agreed.digest);
+  if (target_) {
+    Compare(target_->base.slot, target_->base.digest);
+  }
+  // Under a period kPrune comes late, and a wrong state must not wait for it.
+  if (const Slot pending = retention().pending.slot; pending != 0 && files_.contains(pending)) {
+    if (const CheckpointVotes votes = Votes(); votes.Agree()) {
+      Compare(pending, votes.digest);
+    }
+  }
+  if (differs_ != 0) {
+    return;
+  }
+  DiscardUnneeded();
+  install_.Want(MustFetch() ? agreed : Base{});
+  install_.Avoid(taking_);
+}
+
+bool Pruning::MustFetch() const {
+  const Slot slot = retention().agreed.slot;
+  return slot > core_.base.slot && !HasOrTakes(slot) && core_.GreatestBase() <= slot &&
+         !IsOrphan(slot, retention().agreed_at);
+}
+
+bool Pruning::IsOrphan(Slot slot, Slot agreed_at) const {
+  const std::vector<kv::Skip>& skips = core_.machine->skips().all();
+  return !skips.empty() && skips.back().slot >= agreed_at && core_.GreatestBase() < slot;
+}
+
+void Pruning::Compare(Slot slot, const Hash& agreed) {
+  const auto file = files_.find(slot);
+  if (slot > core_.base.slot && file != files_.end() && file->second.digest != agreed) {
+    differs_ = slot;
+  }
+}
+
+void Pruning::DiscardUnneeded() {
+  // A file above the applied slot is from an earlier life or from a peer, and may be needed yet.
+  const auto is_needed = [this](Slot slot) {
+    return slot <= core_.base.slot || slot > core_.machine->applied() ||
+           slot == retention().pending.slot || slot == retention().agreed.slot ||
+           (target_ && slot == target_->base.slot) || install_.Fetches(slot);
+  };
+  std::erase_if(files_, [&](const auto& file) {
+    const bool goes = !is_needed(file.first);
+    if (goes) {
+      core_.effects.discard.push_back(file.first);
+    }
+    return goes;
+  });
+  // The driver writes one file at a time, and the pending checkpoint precedes all but the target.
+  // Without a pending one the agreed file is finished: a fetched copy would not test this state.
+  const bool is_target = target_ && taking_ == target_->base.slot;
+  const Slot next = retention().pending.slot != 0 ? retention().pending.slot : Agreed().slot;
+  if (taking_ != 0 && taking_ != next && !is_target) {
+    core_.effects.discard.push_back(std::exchange(taking_, 0));
+  }
+}
+
+std::optional<Base> Pruning::BaseToMove() const {
+  if (!target_ || !files_.contains(target_->base.slot) || NeedsWrite() || !Holdback().empty()) {
+    return std::nullopt;
+  }
+  return target_->base;
+}
+
+std::string Pruning::Holdback() const {
+  // A node that catches up may not have applied the restore that makes its target an orphan. A voter has
+  // applied it, because a restore replaces all incarnations.
+  const bool is_voter =
+      core_.machine->members().Votes(core_.options.self, core_.options.incarnation);
+  if (is_voter ? IsOrphan(target_->base.slot, target_->agreed_at)
+               : core_.GreatestBase() < target_->base.slot) {
+    return "another node to prune to slot " + std::to_string(target_->base.slot);
+  }
+  if (!disks_.HasRoom() || core_.now - target_->since >= core_.options.base_patience) {
+    return {};
+  }
+  // Such a node would have to install the checkpoint, and perhaps one after the other. Waiting does not
+  // help a program that is too old, nor a full disk, which takes no block until a peer's base moves. A node
+  // is silent while it restarts from the base that it has installed.
+  for (const NodeId node : core_.election.peers()) {
+    const paxos::Heartbeat* const last = core_.election.Last(node);
+    const bool is_behind = core_.election.Linked(node, core_.now)
+                               ? last->decided < target_->base.slot && !last->full &&
+                                     last->speaks >= target_->base.version
+                               : install_.ServesInstallOf(node);
+    if (is_behind) {
+      return "node " + std::to_string(node) + " to reach slot " +
+             std::to_string(target_->base.slot);
+    }
+  }
+  return held_ ? "a backup to end" : "";
+}
+
+std::optional<Request> Pruning::NextRecord() {
+  std::optional<Request> record;
+  const Slot last =
+      files_.contains(retention().agreed.slot) ? retention().agreed.slot : core_.base.slot;
+  if (retention().pending.slot != 0) {
+    record = planner_.Conclude(Votes());
+  } else if (planner_.IsDue(FileAt(last).bytes)) {
+    record = CheckpointRequest();
+  }
+  return record && !AwaitsRetentionRecord(core_) ? record : std::nullopt;
+}
+
+bool Pruning::HasOrderFor(Slot slot) const {
+  // An earlier order that makes progress ends first, so that orders do not replace each other for ever.
+  return retention().ordered && (retention().pending.slot > slot || Votes().MayAgree());
+}
+
+Base Pruning::Agreed() const {
+  const kv::Checkpoint& agreed = retention().agreed;
+  return {agreed.slot, agreed.hash, retention().digest, agreed.version};
+}
+
+HeldFile Pruning::FileAt(Slot slot) const {
+  const auto file = files_.find(slot);
+  return file != files_.end() ? file->second : HeldFile{};
+}
+
+CheckpointVotes Pruning::Votes() const {
+  const Slot pending = retention().pending.slot;
+  return CountCheckpointVotes(core_, FileAt(pending).digest, taking_ == pending);
+}
+
+void Pruning::Tell(paxos::Heartbeat* heartbeat) const {
+  heartbeat->checkpoint = retention().pending.slot;
+  heartbeat->digest = FileAt(heartbeat->checkpoint).digest;
+  heartbeat->taking = taking_ != 0 && taking_ == heartbeat->checkpoint;
+}
+
+std::string Pruning::Waits() const {
+  if (target_) {
+    return files_.contains(target_->base.slot)
+               ? Holdback()
+               : "this node to write the checkpoint of slot " + std::to_string(target_->base.slot);
+  }
+  if (MustFetch()) {
+    return "this node to fetch the checkpoint of slot " + std::to_string(retention().agreed.slot);
+  }
+  return retention().pending.slot != 0 ? planner_.Waits(Votes()) : "";
+}
+
+void Pruning::Report(api::ReplicaStatus* status) const {
+  status->policy = retention().policy;
+  status->pending = retention().pending.slot;
+  status->agreed = retention().agreed.slot;
+  status->pending_bytes = FileAt(status->pending).bytes;
+  status->base_bytes = FileAt(core_.base.slot).bytes;
+  status->pruning_waits = Waits();
+}
+
+}  // namespace cairn::replica

@@ -1,0 +1,225 @@
+#include "formats/backup/frame_reader.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "base/common/coding.h"
+#include "base/common/limits.h"
+#include "base/text/packed.h"
+#include "base/text/text.h"
+#include "core/chain/block_format.h"
+#include "core/chain/proof.h"
+#include "core/chain/sha256.h"
+#include "core/checkpoint/part.h"
+#include "formats/backup/contents.h"
+
+namespace cairn::backup {
+namespace {
+
+constexpr std::size_t kMostFrameBytes =
+    std::max({chain::kMaxProofBytes, kMaxEncodedBlockBytes, checkpoint::kMaxPartBytes});
+/// The buffer grows to this size, or to that of the largest frame.
+constexpr std::size_t kSourceBufferBytes = std::size_t{256} << 10;
+/// The number of bytes in which a file that begins with other bytes is searched for a backup.
+constexpr std::size_t kMostLeadingBytes = 4096;
+
+bool IsKnown(FrameKind kind) { return kind >= FrameKind::kStart && kind <= FrameKind::kArchive; }
+
+}  // namespace
+
+Status FrameReader::Located(const Status& status) const {
+  return {status.code(), status.code() == Code::kIntegrity
+                             ? name() + " is damaged in the frame at byte " +
+                                   text::CountText(frame_offset_) + ": " + status.message() +
+                                   "; use another copy, or an older backup"
+                             : name() + ": " + status.message()};
+}
+
+Status FrameReader::Cut(std::size_t rest) const {
+  return Status::Integrity(name() + " is cut: it ends after " + text::CountText(offset_ + rest) +
+                           " bytes, before its last frame; use another copy, or an older backup");
+}
+
+Result<std::string_view> FrameReader::Peek(std::size_t count) {
+  if (end_ - begin_ < count && !ended_) {
+    std::memmove(buffer_.data(), buffer_.data() + begin_, end_ - begin_);
+    end_ -= std::exchange(begin_, 0);
+    buffer_.resize(
+        std::max({buffer_.size(), count, std::min(2 * buffer_.size(), kSourceBufferBytes)}));
+  }
+  while (end_ - begin_ < count && !ended_) {
+    const Result<std::size_t> read = source_.read(std::span(buffer_).subspan(end_));
+    if (!read.ok()) {
+      return read.status();
+    }
+    end_ += read.value();
+    ended_ = read.value() == 0;
+  }
+  return std::string_view(buffer_).substr(begin_, std::min(count, end_ - begin_));
+}
+
+void FrameReader::Skip(std::size_t count) {
+  begin_ += count;
+  offset_ += count;
+}
+
+Status FrameReader::ForeignBytes() {
+  if (offset_ > 0) {
+    return Status::Integrity(name() + " is changed: other bytes follow its end. If they are " +
+                             "messages, as after `2>&1`, cut them off with `head -c " +
+                             std::to_string(offset_) + "`; otherwise use another copy");
+  }
+  const Result<std::string_view> front = Peek(kMostLeadingBytes);
+  if (!front.ok()) {
+    return front.status();
+  }
+  if (const std::string advice = text::AdviceIfPacked(front.value()); !advice.empty()) {
+    return Status::Integrity(name() + " " + advice);
+  }
+  const std::size_t magic = front->find(std::string(kMagic) + static_cast<char>(kFileVersion));
+  return Status::Integrity(
+      name() + " does not begin like a backup of cairn; " +
+      (magic == std::string_view::npos
+           ? "name a file that `cairn backup` wrote"
+           : "if it begins with messages, as after `2>&1`, cut them off with `tail -c +" +
+                 std::to_string(magic + 1) + "`"));
+}
+
+Result<bool> FrameReader::BeginFile() {
+  const Result<std::string_view> front = Peek(kMagic.size() + 1);
+  if (!front.ok()) {
+    return front.status();
+  }
+  if (front->empty()) {
+    return offset_ > 0
+               ? Result<bool>(false)
+               : Status::Integrity(name() + " is empty; use another copy, or an older backup");
+  }
+  if (!kMagic.starts_with(front->substr(0, kMagic.size()))) {
+    return ForeignBytes();
+  }
+  if (front->size() <= kMagic.size()) {
+    return Cut(front->size());
+  }
+  version_ = static_cast<std::uint8_t>(front->back());
+  frames_ = 0;
+  Skip(front->size());
+  return true;
+}
+
+Result<Frame> FrameReader::ReadFrame() {
+  frame_offset_ = offset_;
+  const Result<std::string_view> front = Peek(kFrameFrontBytes);
+  if (!front.ok() || front->size() < kFrameFrontBytes) {
+    return front.ok() ? Cut(front->size()) : front.status();
+  }
+  Reader fields(front.value());
+  const auto kind = static_cast<FrameKind>(fields.U8());
+  const std::size_t length = fields.U32();
+  if (length > kMostFrameBytes) {
+    return Located(Status::Integrity("no frame has " + text::CountText(length) + " bytes"));
+  }
+  const std::size_t summed = kFrameFrontBytes + length;
+  const Result<std::string_view> whole = Peek(summed + kFrameBackBytes);
+  if (!whole.ok() || whole->size() < summed + kFrameBackBytes) {
+    return whole.ok() ? Cut(whole->size()) : whole.status();
+  }
+  if (Reader(whole->substr(summed)).U64() != FrameChecksum(whole->substr(0, summed), version_)) {
+    return Located(Status::Integrity("its checksum is wrong"));
+  }
+  Skip(whole->size());
+  return Frame{kind, whole->substr(kFrameFrontBytes, length)};
+}
+
+bool FrameReader::MayFollow(const Frame& frame) const {
+  if (frame.IsStart() || last_ == FrameKind::kEnd) {
+    return frame.IsStart() && last_ == FrameKind::kEnd;
+  }
+  if (in_archive_) {
+    return frame.kind == FrameKind::kBlock ||
+           (frame.kind == FrameKind::kEnd && last_ == FrameKind::kBlock);
+  }
+  if (frame.kind == FrameKind::kBase) {
+    return last_ == FrameKind::kStart || last_ == FrameKind::kBase;
+  }
+  return (frame.kind == FrameKind::kEnd) == (last_ == FrameKind::kProof);
+}
+
+Status FrameReader::CheckPlace(const Frame& frame) const {
+  if (version_ > kFileVersion) {
+    return NeedsNewerProgram("it has format version " + std::to_string(version_) +
+                             ", and this program reads version " + std::to_string(kFileVersion));
+  }
+  if (!IsKnown(frame.kind)) {
+    return NeedsNewerProgram("it has a frame of kind " +
+                             std::to_string(static_cast<int>(frame.kind)));
+  }
+  if (version_ == 0 || !MayFollow(frame)) {
+    return Status::Integrity("the frames are out of order");
+  }
+  if (frame.kind == FrameKind::kEnd && frame.content != Writer().U64(frames_).bytes()) {
+    return Status::Integrity("the file has another number of frames than its end says");
+  }
+  return Status::Ok();
+}
+
+Result<std::optional<Frame>> FrameReader::Next() {
+  if (last_ == FrameKind::kEnd) {
+    const Result<bool> more = BeginFile();
+    if (!more.ok() || !more.value()) {
+      return more.ok() ? Result<std::optional<Frame>>(std::optional<Frame>()) : more.status();
+    }
+  }
+  const Result<Frame> frame = ReadFrame();
+  if (!frame.ok()) {
+    return frame.status();
+  }
+  if (const Status placed = CheckPlace(frame.value()); !placed.ok()) {
+    return Located(placed);
+  }
+  ++frames_;
+  last_ = frame->kind;
+  in_archive_ = frame->IsStart() ? last_ == FrameKind::kArchive : in_archive_;
+  return std::optional(frame.value());
+}
+
+Result<Start> ReadFileStart(Source source) {
+  FrameReader frames(std::move(source));
+  const Result<std::optional<Frame>> first = frames.Next();
+  if (!first.ok()) {
+    return first.status();
+  }
+  const Result<Start> start = DecodeStart(first.value()->content, first.value()->kind);
+  return start.ok() ? start : frames.Located(start.status());
+}
+
+Result<FileEnd> ReadFileEnd(Source source, const std::function<void(std::uint64_t)>& progress) {
+  FrameReader frames(std::move(source));
+  FileEnd end;
+  for (;; progress(frames.bytes())) {
+    const Result<std::optional<Frame>> next = frames.Next();
+    if (!next.ok() || !next.value()) {
+      return next.ok() ? Result<FileEnd>(std::move(end)) : next.status();
+    }
+    const Frame& frame = *next.value();
+    if (frame.IsStart()) {
+      const Result<Start> start = DecodeStart(frame.content, frame.kind);
+      if (!start.ok()) {
+        return frames.Located(start.status());
+      }
+      end = {.start = start.value()};
+    } else if (frame.kind == FrameKind::kBlock && end.start.is_archive) {
+      end.hash = chain::Sha256(frame.content.substr(0, chain::kHeaderBytes));
+    } else if (frame.kind == FrameKind::kProof) {
+      const Result<chain::Proof> proof = chain::ParseProof(frame.content);
+      const Result<chain::Head> head = proof.ok() ? ReadHead(proof->head) : proof.status();
+      if (!head.ok() || head->size != end.start.last + 1) {
+        return frames.Located(Status::Integrity("the proof is not that of the last block"));
+      }
+      end.head = head.value();
+      end.hash = chain::Sha256(proof->header);
+    }
+  }
+}
+
+}  // namespace cairn::backup

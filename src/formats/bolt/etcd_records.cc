@@ -1,0 +1,126 @@
+#include "formats/bolt/etcd_records.h"
+
+#include <algorithm>
+#include <array>
+
+#include "base/common/coding.h"
+
+namespace cairn::bolt {
+namespace {
+
+// Protobuf's wire types. etcd uses no others.
+constexpr std::uint64_t kNumberType = 0;
+constexpr std::uint64_t kBytesType = 2;
+/// A message has six fields at most. A later etcd may add some, which are skipped.
+constexpr std::size_t kKnownFields = 6;
+constexpr std::size_t kMostFields = 32;
+
+/// By the number of the field.
+struct MessageFields {
+  std::array<std::uint64_t, 1 + kKnownFields> numbers = {};
+  std::array<Extent, 1 + kKnownFields> bytes = {};
+};
+
+Result<MessageFields> ReadFields(FileReader* file, Extent message) {
+  MessageFields fields;
+  Extent rest = message;
+  for (std::size_t count = 0; rest.bytes > 0; ++count) {
+    const Result<std::string_view> head =
+        file->View({rest.offset, std::min<std::uint64_t>(rest.bytes, 2 * kMaxVarintBytes)});
+    if (!head.ok()) {
+      return head.status();
+    }
+    Reader r(head.value());
+    const std::uint64_t tag = r.Varint();
+    const std::uint64_t number = r.Varint();
+    const std::uint64_t field = tag / 8;
+    const std::uint64_t used = head->size() - r.left();
+    const std::uint64_t length = tag % 8 == kBytesType ? number : 0;
+    if (!r.ok() || field == 0 || (tag % 8 != kNumberType && tag % 8 != kBytesType) ||
+        length > rest.bytes - used || count == kMostFields) {
+      return file->Damaged("the record at byte " + std::to_string(message.offset) +
+                           " can't be read");
+    }
+    if (field <= kKnownFields && tag % 8 == kBytesType) {
+      fields.bytes.at(field) = {rest.offset + used, length};
+    } else if (field <= kKnownFields) {
+      fields.numbers.at(field) = number;
+    }
+    rest = {rest.offset + used + length, rest.bytes - used - length};
+  }
+  return fields;
+}
+
+void AppendHead(std::uint64_t tag, std::uint64_t number, std::string* to) {
+  std::array<char, 2 * kMaxVarintBytes> bytes{};
+  to->append(bytes.data(), PutVarint(number, PutVarint(tag, bytes.data())));
+}
+
+void AppendNumber(std::uint64_t field, std::uint64_t number, std::string* to) {
+  if (number != 0) {
+    AppendHead(field * 8 + kNumberType, number, to);
+  }
+}
+
+void AppendBytes(std::uint64_t field, std::string_view bytes, std::string* to) {
+  if (!bytes.empty()) {
+    AppendHead(field * 8 + kBytesType, bytes.size(), to);
+    to->append(bytes);
+  }
+}
+
+}  // namespace
+
+std::string EncodeRecordKey(const RecordKey& key) {
+  return OrderedU64(key.revision) + "_" + OrderedU64(key.place) + (key.is_deletion ? "t" : "");
+}
+
+std::optional<RecordKey> DecodeRecordKey(std::string_view bytes) {
+  const bool is_deletion = bytes.size() == kMostRecordKeyBytes && bytes.back() == 't';
+  if ((bytes.size() != kMostRecordKeyBytes - 1 && !is_deletion) || bytes[8] != '_') {
+    return std::nullopt;
+  }
+  return RecordKey{ParseOrderedU64(bytes.substr(0, 8)), ParseOrderedU64(bytes.substr(9, 8)),
+                   is_deletion};
+}
+
+std::string EncodeKeyRecord(const api::Entry& entry) {
+  std::string message;
+  AppendBytes(1, entry.key, &message);
+  AppendNumber(2, entry.created, &message);
+  AppendNumber(3, entry.revision, &message);
+  AppendNumber(4, entry.version, &message);
+  AppendBytes(5, entry.value, &message);
+  AppendNumber(6, entry.lease, &message);
+  return message;
+}
+
+Result<KeyRecord> ReadKeyRecord(FileReader* file, Extent message) {
+  const Result<MessageFields> fields = ReadFields(file, message);
+  if (!fields.ok()) {
+    return fields.status();
+  }
+  return KeyRecord{.key = fields->bytes[1],
+                   .value = fields->bytes[5],
+                   .created = fields->numbers[2],
+                   .revision = fields->numbers[3],
+                   .version = fields->numbers[4],
+                   .lease = fields->numbers[6]};
+}
+
+std::string EncodeLeaseRecord(const LeaseRecord& lease) {
+  std::string message;
+  AppendNumber(1, lease.id, &message);
+  AppendNumber(2, static_cast<std::uint64_t>(lease.seconds), &message);
+  return message;
+}
+
+Result<LeaseRecord> ReadLeaseRecord(FileReader* file, Extent message) {
+  const Result<MessageFields> fields = ReadFields(file, message);
+  if (!fields.ok()) {
+    return fields.status();
+  }
+  return LeaseRecord{fields->numbers[1], static_cast<std::int64_t>(fields->numbers[2])};
+}
+
+}  // namespace cairn::bolt

@@ -1,0 +1,63 @@
+#pragma once
+// What etcd 3.4 to 3.6 keeps in its file of bbolt. A snapshot is that file, followed by its SHA-256.
+//
+//   bucket key     u64 revision (BE) | '_' | u64 place in the revision (BE) | 't' if it is a deletion
+//                  -> the message KeyValue; of a deletion only its key. The last record of a key is its state
+//   bucket lease   u64 id (BE) -> a message with the id (1) and the granted seconds (2)
+//   bucket meta    scheduledCompactRev, finishedCompactRev -> a revision, as in the bucket `key`
+//   buckets authUsers, authRoles   a name -> a message
+//
+// The messages are Protobuf. They are read here field by field, so that a value of any size can stay in the file.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "api/lease.h"
+#include "api/range.h"
+#include "base/common/status.h"
+#include "base/common/types.h"
+#include "formats/bolt/file_reader.h"
+
+namespace cairn::bolt {
+
+inline constexpr std::string_view kKeyBucket = "key";
+inline constexpr std::string_view kLeaseBucket = "lease";
+inline constexpr std::string_view kMetaBucket = "meta";
+inline constexpr std::string_view kUsersBucket = "authUsers";
+inline constexpr std::string_view kRolesBucket = "authRoles";
+inline constexpr std::string_view kFinishedCompaction = "finishedCompactRev";
+inline constexpr std::string_view kScheduledCompaction = "scheduledCompactRev";
+
+struct RecordKey {
+  Revision revision = 0;
+  std::uint64_t place = 0;
+  bool is_deletion = false;
+};
+inline constexpr std::size_t kMostRecordKeyBytes = 18;
+[[nodiscard]] std::string EncodeRecordKey(const RecordKey& key);
+[[nodiscard]] std::optional<RecordKey> DecodeRecordKey(std::string_view bytes);
+
+/// A KeyValue whose bytes are still in the file.
+struct KeyRecord {
+  Extent key = {};
+  Extent value = {};
+  Revision created = 0;
+  Revision revision = 0;
+  std::uint64_t version = 0;
+  api::LeaseId lease = 0;
+};
+[[nodiscard]] std::string EncodeKeyRecord(const api::Entry& entry);
+/// Integrity if the bytes are no message.
+[[nodiscard]] Result<KeyRecord> ReadKeyRecord(FileReader* file, Extent message);
+
+struct LeaseRecord {
+  api::LeaseId id = 0;
+  std::int64_t seconds = 0;
+};
+[[nodiscard]] std::string EncodeLeaseRecord(const LeaseRecord& lease);
+/// Integrity if the bytes are no message.
+[[nodiscard]] Result<LeaseRecord> ReadLeaseRecord(FileReader* file, Extent message);
+
+}  // namespace cairn::bolt

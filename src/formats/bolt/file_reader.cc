@@ -1,0 +1,209 @@
+#include "formats/bolt/file_reader.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "base/common/coding.h"
+
+namespace cairn::bolt {
+namespace {
+
+/// 1 TiB in pages of 4 KiB, and 32 MiB of bits.
+constexpr std::uint64_t kMostPages = std::uint64_t{1} << 28;
+/// A branch of etcd has dozens of children, so a real tree has five or six levels.
+constexpr std::size_t kMostLevels = 20;
+/// The limit of bbolt itself.
+constexpr std::uint32_t kMostElementKeyBytes = 32 * 1024;
+constexpr std::uint64_t kWindowBytes = 8 * 1024;
+constexpr char kTakeAnother[] = ". Copy it again, or save a new one with `etcdctl snapshot save`.";
+
+}  // namespace
+
+Input InputOf(std::string name, std::string bytes) {
+  const auto kept = std::make_shared<const std::string>(std::move(bytes));
+  return {std::move(name), kept->size(), [kept](std::uint64_t offset, std::span<char> buffer) {
+            CAIRN_CHECK(kept->copy(buffer.data(), buffer.size(), offset) == buffer.size(),
+                        "nothing is read beyond the end of a file");
+            return Status::Ok();
+          }};
+}
+
+Status FileReader::Damaged(const std::string& why) const {
+  return Status::Integrity(input_.name + " is damaged: " + why + kTakeAnother);
+}
+
+Status FileReader::DamagedAt(Extent node, const std::string& why) const {
+  return Damaged("page " + std::to_string(node.offset / meta_.page_bytes) + " " + why);
+}
+
+Status FileReader::Cut(const std::string& why) const {
+  return Status::Integrity(input_.name + " is cut off: it has " + std::to_string(input_.bytes) +
+                           " bytes, " + why + kTakeAnother);
+}
+
+Result<std::string_view> FileReader::View(Extent extent) {
+  if (extent.offset > input_.bytes || extent.bytes > input_.bytes - extent.offset) {
+    return Cut("and more are needed");
+  }
+  if (extent.offset < window_at_ || extent.offset + extent.bytes > window_at_ + window_.size()) {
+    window_at_ = extent.offset;
+    window_.resize(std::min(std::max(extent.bytes, kWindowBytes), input_.bytes - extent.offset));
+    if (Status read = input_.read(window_at_, window_); !read.ok()) {
+      window_.clear();
+      return read;
+    }
+  }
+  return std::string_view(window_).substr(extent.offset - window_at_, extent.bytes);
+}
+
+Status FileReader::Open() {
+  const Result<std::string_view> start =
+      View({0, std::min<std::uint64_t>(input_.bytes, kMostPageBytes + kMetaBytes)});
+  if (!start.ok()) {
+    return start.status();
+  }
+  const std::optional<Meta> first = DecodeMeta(start.value());
+  std::optional<Meta> second;
+  // Without the first one, the size of a page is not known.
+  for (std::uint32_t at = kLeastPageBytes; at < start->size() && !second; at *= 2) {
+    second = !first || first->page_bytes == at ? DecodeMeta(start->substr(at)) : std::nullopt;
+    second = second && second->page_bytes == at ? second : std::nullopt;
+  }
+  if (!first && !second) {
+    return input_.bytes < kMetaBytes ? Cut("less than its first page")
+                                     : Damaged("neither of its two meta pages is valid");
+  }
+  has_both_metas_ = first && second;
+  meta_ = first && (!second || first->transaction >= second->transaction) ? *first : *second;
+  if (meta_.pages > kMostPages) {
+    return Damaged("it counts " + std::to_string(meta_.pages) + " pages, and the limit is " +
+                   std::to_string(kMostPages));
+  }
+  if (meta_.bytes() > input_.bytes) {
+    return Cut("and its pages alone take " + std::to_string(meta_.bytes()));
+  }
+  reached_.assign(meta_.pages, false);
+  return Status::Ok();
+}
+
+Status FileReader::WalkRoot(const Visit& visit) {
+  Tree tree{visit};
+  return WalkPage(meta_.root, &tree);
+}
+
+Status FileReader::Walk(const Element& bucket, const Visit& visit) {
+  const Extent value = bucket.value;
+  if (!bucket.is_bucket || value.bytes < kBucketHeadBytes) {
+    return DamagedAt(value, "has something else in the place of a bucket");
+  }
+  const Result<std::string_view> head = View({value.offset, kBucketHeadBytes});
+  if (!head.ok()) {
+    return head.status();
+  }
+  const std::uint64_t root = Reader(head.value()).U64();
+  Tree tree{visit};
+  return root != 0
+             ? WalkPage(root, &tree)
+             : WalkNode({value.offset + kBucketHeadBytes, value.bytes - kBucketHeadBytes}, &tree);
+}
+
+Status FileReader::WalkPage(std::uint64_t id, Tree* tree) {
+  if (id < 2 || id >= meta_.pages) {
+    return Damaged("a tree leads to page " + std::to_string(id) + ", outside of its " +
+                   std::to_string(meta_.pages) + " pages or among its meta pages");
+  }
+  Extent node{id * meta_.page_bytes, kPageHeadBytes};
+  const Result<std::string_view> head = View(node);
+  if (!head.ok()) {
+    return head.status();
+  }
+  Reader r(head.value());
+  const std::uint64_t own_id = r.U64();
+  r.U32();
+  const std::uint64_t count = std::uint64_t{r.U32()} + 1;
+  if (count > meta_.pages - id) {
+    return DamagedAt(node, "goes on outside of the file");
+  }
+  for (std::uint64_t page = id; page < id + count; ++page) {
+    if (reached_[page]) {
+      return Damaged("page " + std::to_string(page) +
+                     " is reached twice, so pages overlap or point in a circle");
+    }
+    reached_[page] = true;
+  }
+  if (own_id != id) {
+    return DamagedAt(node, "has the number of another page");
+  }
+  node.bytes = count * meta_.page_bytes;
+  walked_bytes_ += node.bytes;
+  return WalkNode(node, tree);
+}
+
+Status FileReader::WalkNode(Extent node, Tree* tree) {
+  Result<std::string_view> bytes = node.bytes < kPageHeadBytes
+                                       ? DamagedAt(node, "has a bucket that is too short")
+                                       : View({node.offset, kPageHeadBytes});
+  if (!bytes.ok()) {
+    return bytes.status();
+  }
+  Reader head(bytes.value());
+  head.U64();
+  const auto kind = static_cast<PageKind>(head.U16());
+  const std::uint64_t count = head.U16();
+  if (kind != PageKind::kLeaf && (kind != PageKind::kBranch || count == 0)) {
+    return DamagedAt(node, "is neither a leaf nor a branch with children");
+  }
+  bytes = count * kElementBytes > node.bytes - kPageHeadBytes
+              ? DamagedAt(node, "counts more elements than it has room for")
+              : View({node.offset + kPageHeadBytes, count * kElementBytes});
+  if (!bytes.ok()) {
+    return bytes.status();
+  }
+  const std::string elements(bytes.value());
+  if (kind == PageKind::kLeaf) {
+    return WalkLeaf(node, elements, tree);
+  }
+  if (++tree->depth == kMostLevels) {
+    return DamagedAt(node, "is in a tree of more than " + std::to_string(kMostLevels) + " levels");
+  }
+  Status status;
+  for (Reader r(elements); status.ok() && r.left() > 0;) {
+    r.U64();  // The key of a child only guides a search.
+    status = WalkPage(r.U64(), tree);
+  }
+  --tree->depth;
+  return status;
+}
+
+Status FileReader::WalkLeaf(Extent node, std::string_view elements, Tree* tree) {
+  std::uint64_t used = kPageHeadBytes + elements.size();
+  Element element;
+  Reader r(elements);
+  for (std::uint64_t own = kPageHeadBytes; r.left() > 0; own += kElementBytes) {
+    element.is_bucket = (r.U32() & kBucketFlag) != 0;
+    const std::uint64_t at = own + r.U32();
+    const std::uint32_t key_bytes = r.U32();
+    element.value = {node.offset + at + key_bytes, r.U32()};
+    const std::uint64_t end = at + key_bytes + element.value.bytes;
+    if (at < used || end > node.bytes || key_bytes > kMostElementKeyBytes) {
+      return DamagedAt(node, "has elements that overlap or lie outside of it");
+    }
+    used = end;
+    const Result<std::string_view> key = View({node.offset + at, key_bytes});
+    if (!key.ok()) {
+      return key.status();
+    }
+    if (key.value() <= tree->last_key) {
+      return DamagedAt(node, "has keys that are out of order");
+    }
+    element.key = tree->last_key = key.value();
+    if (Status status = tree->visit(element); !status.ok()) {
+      return status;
+    }
+  }
+  return Status::Ok();
+}
+
+}  // namespace cairn::bolt

@@ -1,0 +1,160 @@
+#include "node/door/doors.h"
+
+#include <sys/epoll.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/common/check.h"
+
+namespace cairn::door {
+
+Doors::Doors(std::vector<std::unique_ptr<Door>> doors)
+    : doors_(std::move(doors)), any_(::epoll_create1(EPOLL_CLOEXEC)) {
+  CAIRN_CHECK(!doors_.empty(), "a node has a door");
+  CAIRN_CHECK(any_ >= 0, "a start has descriptors to spare");
+  for (const auto& door : doors_) {
+    epoll_event event{.events = EPOLLIN, .data = {}};
+    CAIRN_CHECK(::epoll_ctl(any_, EPOLL_CTL_ADD, door->descriptor(), &event) == 0,
+                "a door has a descriptor of its own");
+  }
+}
+
+Doors::~Doors() { ::close(any_); }
+
+bool Doors::MayReceive() {
+  return std::ranges::any_of(doors_, [](const auto& door) { return door->MayReceive(); });
+}
+
+void Doors::Look() {
+  for (const auto& door : doors_) {
+    door->Look();
+  }
+}
+
+void Doors::Tend() {
+  for (const auto& door : doors_) {
+    door->Tend();
+  }
+}
+
+void Doors::StayAlive() {
+  for (const auto& door : doors_) {
+    door->StayAlive();
+  }
+}
+
+void Doors::Flush() {
+  for (const auto& door : doors_) {
+    door->Flush();
+  }
+}
+
+std::optional<InboundCall> Doors::Next() {
+  for (std::size_t i = 0; i < doors_.size(); ++i) {
+    const std::size_t at = next_;
+    next_ = (next_ + 1) % doors_.size();
+    if (std::optional<InboundCall> call = doors_[at]->Next()) {
+      call->address.door = at;
+      return call;
+    }
+  }
+  return std::nullopt;
+}
+
+void Doors::Reply(const ReturnAddress& to, const api::ReplyBody& body) {
+  doors_[to.door]->Reply(to, body);
+}
+
+void Doors::HandOver(const ReturnAddress& to, api::RangePart&& part) {
+  doors_[to.door]->HandOver(to, std::move(part));
+}
+
+void Doors::SetCallers(Callers callers, bool plain_links) {
+  for (const auto& door : doors_) {
+    door->SetCallers(callers, plain_links);
+  }
+}
+
+void Doors::ListOutages(std::vector<std::string>* notes) const {
+  for (const auto& door : doors_) {
+    door->ListOutages(notes);
+  }
+}
+
+void Doors::SetFormed(const Hash& block_1) {
+  for (const auto& door : doors_) {
+    door->SetFormed(block_1);
+  }
+}
+
+void Doors::SetFacts(const NodeFacts& facts) {
+  for (const auto& door : doors_) {
+    door->SetFacts(facts);
+  }
+}
+
+bool Doors::IsDraining() const {
+  return std::ranges::any_of(doors_, [](const auto& door) { return door->IsDraining(); });
+}
+
+void Doors::ListHurried(std::vector<ReturnAddress>* calls) {
+  for (std::size_t at = 0; at < doors_.size(); ++at) {
+    std::size_t next = calls->size();
+    doors_[at]->ListHurried(calls);
+    for (; next < calls->size(); ++next) {
+      (*calls)[next].door = at;
+    }
+  }
+}
+
+bool Doors::HasRoom(const ReturnAddress& to) const { return doors_[to.door]->HasRoom(to); }
+
+void Doors::Await(ReturnAddress* to, std::size_t bytes) { doors_[to->door]->Await(to, bytes); }
+
+void Doors::Owe(InboundCall call) {
+  const std::size_t door = call.address.door;
+  doors_[door]->Owe(std::move(call));
+}
+
+void Doors::Pay(const std::function<std::size_t(InboundCall&)>& serve,
+                const std::function<bool()>& time_is_up) {
+  first_paid_ = (first_paid_ + 1) % doors_.size();
+  for (std::size_t i = 0; i < doors_.size(); ++i) {
+    Door& door = *doors_[(first_paid_ + i) % doors_.size()];
+    if (door.OwesNow()) {
+      door.Pay(serve, time_is_up);
+    }
+  }
+}
+
+bool Doors::OwesNow() const {
+  return std::ranges::any_of(doors_, [](const auto& door) { return door->OwesNow(); });
+}
+
+net::Traffic Doors::traffic() const {
+  net::Traffic sum;
+  for (const auto& door : doors_) {
+    sum += door->traffic();
+  }
+  return sum;
+}
+
+std::uint64_t Doors::dropped() const {
+  std::uint64_t sum = 0;
+  for (const auto& door : doors_) {
+    sum += door->dropped();
+  }
+  return sum;
+}
+
+std::uint64_t Doors::unsent() const {
+  std::uint64_t sum = 0;
+  for (const auto& door : doors_) {
+    sum += door->unsent();
+  }
+  return sum;
+}
+
+}  // namespace cairn::door

@@ -1,0 +1,57 @@
+#pragma once
+// Several doors as one: the node serves the clients of all protocols alike, and none of them first.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/door/door.h"
+
+namespace cairn::door {
+
+class Doors final : public Door {
+ public:
+  /// Requires: one door at least.
+  explicit Doors(std::vector<std::unique_ptr<Door>> doors);
+  ~Doors() override;
+  Doors(const Doors&) = delete;
+  Doors& operator=(const Doors&) = delete;
+
+  /// Readable when one of the doors' descriptors is.
+  [[nodiscard]] int descriptor() const override { return any_; }
+  [[nodiscard]] bool MayReceive() override;
+  void Look() override;
+  void Tend() override;
+  void StayAlive() override;
+  void Flush() override;
+
+  std::optional<InboundCall> Next() override;
+  void Reply(const ReturnAddress& to, const api::ReplyBody& body) override;
+  void HandOver(const ReturnAddress& to, api::RangePart&& part) override;
+  void SetCallers(Callers callers, bool plain_links) override;
+  void ListOutages(std::vector<std::string>* notes) const override;
+  void SetFormed(const Hash& block_1) override;
+  void SetFacts(const NodeFacts& facts) override;
+  void ListHurried(std::vector<ReturnAddress>* calls) override;
+  [[nodiscard]] bool HasRoom(const ReturnAddress& to) const override;
+  void Await(ReturnAddress* to, std::size_t bytes) override;
+  void Owe(InboundCall call) override;
+  void Pay(const std::function<std::size_t(InboundCall&)>& serve,
+           const std::function<bool()>& time_is_up) override;
+  [[nodiscard]] bool OwesNow() const override;
+  [[nodiscard]] bool IsDraining() const override;
+  [[nodiscard]] net::Traffic traffic() const override;
+  [[nodiscard]] std::uint64_t dropped() const override;
+  [[nodiscard]] std::uint64_t unsent() const override;
+
+ private:
+  std::vector<std::unique_ptr<Door>> doors_;
+  int any_;                     // an epoll descriptor
+  std::size_t next_ = 0;        // the door whose turn it is to have a call taken,
+  std::size_t first_paid_ = 0;  // and the one that Pay serves first
+};
+
+}  // namespace cairn::door

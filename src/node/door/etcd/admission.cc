@@ -1,0 +1,45 @@
+#include "node/door/etcd/admission.h"
+
+#include <string>
+
+#include "net/grpc/call.h"
+
+namespace cairn::door::etcd {
+
+Refusal Admit(const Bridge& bridge, const net::http::Request& request, bool is_open,
+              Channel::Context* context) {
+  if (bridge.has_keys()) {
+    const std::string token(request.Header("token").value_or(request.token));
+    if (token.empty() && request.peer != nullptr && !is_open) {
+      const Result<CallerPtr> caller = bridge.WhoShows(request);
+      if (!caller.ok()) {
+        return Refuse(GrpcCode::kPermissionDenied,
+                      "permission denied: " + caller.status().message());
+      }
+      context->caller = caller.value();
+    } else {
+      context->caller = bridge.WhoHasLogin(token);
+    }
+    if (context->caller == nullptr && !is_open) {
+      // Go clients retry an invalid token 100 times, even if they have sent none.
+      const char* why = "invalid auth token";
+      if (token.empty() && net::grpc::IsCall(request)) {
+        why = request.path.ends_with("/MemberList")
+                  ? "the member list needs credentials, and none were sent. Older releases of "
+                    "etcdctl ignore --user for --cluster: list the nodes in --endpoints instead"
+                  : "user name is empty";
+      }
+      return Refuse(GrpcCode::kUnauthenticated, why);
+    }
+  }
+  if (request.Header("origin")) {
+    // Only browsers send it, also after DNS rebinding, and a page of a stranger must not write.
+    return {GrpcCode::kPermissionDenied, "pages in a browser are not served here"};
+  }
+  context->connection = request.connection;
+  context->needs_leader =
+      request.Header("hasleader") == "true" || request.Header("grpc-metadata-hasleader") == "true";
+  return {};
+}
+
+}  // namespace cairn::door::etcd

@@ -1,0 +1,36 @@
+#pragma once
+// The door for clients of etcd (docs/use/etcd.md): they find the keys, revisions and leases that
+// cairn's own clients have. If the cluster has keys, a client of etcd logs in with the name of a [[client]] table, and
+// with its token as password, or shows a certificate with that name.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "node/door/etcd/port.h"
+#include "node/door/server_door.h"
+
+namespace cairn::door {
+
+class EtcdDoor final : public ServerDoor {
+ public:
+  struct Place {
+    std::string host;
+    std::uint16_t port = 0;
+    bool has_keys = false;  ///< The cluster has keys.
+    net::http::TlsSource tls = nullptr;
+    std::size_t most_connections = 10'000;
+  };
+  /// `warn` writes a line to the log.
+  EtcdDoor(const etcd::Facts& facts, const Place& place,
+           const std::function<void(const std::string&)>& warn);
+  ~EtcdDoor() override { Close(); }
+  EtcdDoor(const EtcdDoor&) = delete;
+  EtcdDoor& operator=(const EtcdDoor&) = delete;
+
+ private:
+  etcd::Port port_;
+};
+
+}  // namespace cairn::door

@@ -1,0 +1,123 @@
+#include "node/door/etcd/json_channel.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "base/text/json.h"
+#include "net/grpc/framing.h"
+
+namespace cairn::door::etcd {
+namespace {
+
+constexpr Micros kLongestDeadline = kSecond * 3600 * 24 * 365;
+
+std::string StreamError(const Refusal& refusal) {
+  return text::Dump({{"error",
+                      {{"grpc_code", static_cast<int>(refusal.code)},
+                       {"http_code", HttpStatusOf(refusal.code)},
+                       {"message", refusal.text}}}}) +
+         "\n";
+}
+
+}  // namespace
+
+net::http::Reply ErrorReply(const Refusal& refusal) {
+  net::http::Reply reply{.status = HttpStatusOf(refusal.code),
+                         .body = text::Dump({{"error", refusal.text},
+                                             {"message", refusal.text},
+                                             {"code", static_cast<int>(refusal.code)}})};
+  if (refusal.code == GrpcCode::kUnauthenticated) {
+    reply.headers.emplace_back("WWW-Authenticate", "Bearer");
+  }
+  return reply;
+}
+
+JsonChannel::JsonChannel(Context context, net::http::Loop* loop, net::http::ExchangePtr exchange,
+                         bool is_stream, std::shared_ptr<MethodCounts> counts)
+    : Channel(std::move(context)),
+      loop_(loop),
+      exchange_(std::move(exchange)),
+      is_stream_(is_stream),
+      counted_(std::move(counts)) {}
+
+void JsonChannel::Serve(const std::shared_ptr<Receiver>& receiver,
+                        const std::vector<std::string_view>& requests) {
+  receiver_ = receiver;
+  exchange_->OnGone([self = shared_from_this()] {
+    self->deadline_.Cancel();
+    std::exchange(self->receiver_, nullptr)->Cancel();
+  });
+  if (const std::optional<Micros> timeout =
+          net::grpc::ParseTimeout(exchange_->request().Header("grpc-timeout").value_or(""))) {
+    deadline_ = loop_->After(std::min(*timeout, kLongestDeadline), [this] {
+      End({GrpcCode::kDeadlineExceeded, "context deadline exceeded"});
+    });
+  }
+  for (const std::string_view request : requests) {
+    if (receiver_ != nullptr) {
+      receiver->Receive({.bytes = std::string(request)});
+    }
+  }
+  if (receiver_ != nullptr) {
+    receiver->ReceiveEnd();
+  }
+}
+
+void JsonChannel::Flush(int status) {
+  if (!std::exchange(has_begun_, true)) {
+    exchange_->Begin({.status = status, .body = std::exchange(text_, {})});
+  } else if (!text_.empty()) {
+    exchange_->Write(std::exchange(text_, {}));
+  }
+}
+
+Refusal JsonChannel::Parse(const Incoming& request, Message* message) const {
+  return FromJson(request.bytes, message);
+}
+
+void JsonChannel::Send(const Message& message) {
+  Open(0, nullptr);
+  Add(message);
+  Close();
+}
+
+void JsonChannel::Open(std::size_t /*bytes*/, const google::protobuf::FieldDescriptor* field) {
+  text_ += is_stream_ && field == nullptr ? "{\"result\":" : "";
+  pieces_.Open(field);
+}
+
+void JsonChannel::Close() {
+  pieces_.Close();
+  if (is_stream_ && !pieces_.is_open()) {
+    text_ += "}\n";
+    Flush();  // Some clients take each chunk for one document.
+  }
+}
+
+void JsonChannel::AwaitRoom(std::size_t bytes, Room then) {
+  if (pieces_.is_open()) {
+    Flush();
+  }
+  exchange_->WhenRoom(bytes + bytes / 3, std::move(then));  // Bytes travel as base64.
+}
+
+void JsonChannel::End(const Refusal& status) {
+  if (receiver_ == nullptr) {
+    return;
+  }
+  deadline_.Cancel();
+  counted_.End(static_cast<int>(status.code));
+  loop_->Defer([receiver = std::exchange(receiver_, nullptr)] { receiver->Cancel(); });
+  if (pieces_.is_open()) {
+    exchange_->Abort();
+  } else if (is_stream_ || has_begun_) {
+    text_ += status.ok() ? std::string() : StreamError(status);
+    Flush(HttpStatusOf(status.code));
+    exchange_->End({});
+  } else {
+    exchange_->Send(status.ok() ? net::http::Reply{.body = std::move(text_)} : ErrorReply(status));
+  }
+}
+
+}  // namespace cairn::door::etcd

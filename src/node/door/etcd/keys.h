@@ -1,0 +1,39 @@
+#pragma once
+// Keys and ranges of etcd's API in the terms of cairn, and the answers to ranges.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "api/ops/query.h"
+#include "api/range.h"
+#include "api/transaction.h"
+#include "node/door/etcd/job.h"
+#include "node/door/etcd/refusal.h"
+#include "proto/etcd/etcd.pb.h"
+
+namespace cairn::door::etcd {
+
+/// etcd takes a negative limit or revision for none.
+[[nodiscard]] inline std::uint64_t NotNegative(std::int64_t number) {
+  return number < 0 ? 0 : static_cast<std::uint64_t>(number);
+}
+
+/// `end`: see RangeRequest in proto/etcd/etcd.proto.
+Refusal SpanOf(const std::string& key, const std::string& end, api::KeySpan* span);
+[[nodiscard]] ops::Shape ShapeOf(const etcdserverpb::RangeRequest& request);
+/// Whether a scan of this shape needs one of Port::sorts.
+[[nodiscard]] bool NeedsPlace(const ops::Shape& shape);
+
+void Fill(api::Entry entry, etcdserverpb::KeyValue* message);
+/// Moves the entries to the end of the messages.
+void Fill(std::vector<api::Entry>* entries,
+          google::protobuf::RepeatedPtrField<etcdserverpb::KeyValue>* messages);
+
+Refusal Serve(Job* job, const etcdserverpb::RangeRequest& request,
+              etcdserverpb::RangeResponse* response);
+/// Reads the range once, and sends each part as a response of its own.
+Refusal Serve(Job* job, const etcdserverpb::RangeRequest& request,
+              etcdserverpb::RangeStreamResponse* response);
+
+}  // namespace cairn::door::etcd

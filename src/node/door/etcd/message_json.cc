@@ -1,0 +1,172 @@
+#include "node/door/etcd/message_json.h"
+
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/util/json_util.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <memory>
+
+#include "base/text/json.h"
+
+namespace cairn::door::etcd {
+namespace {
+
+using google::protobuf::Descriptor;
+using google::protobuf::FieldDescriptor;
+
+constexpr std::ptrdiff_t kMostObjects = 20'000;
+
+bool HasUnknownName(const text::Json& json, const Descriptor& type);
+
+bool HasUnknownName(const text::Json& value, const FieldDescriptor& field) {
+  if (value.is_array()) {
+    for (const text::Json& one : value) {
+      if (HasUnknownName(one, field)) {
+        return true;
+      }
+    }
+    return false;
+  }
+  if (field.message_type() != nullptr) {
+    return HasUnknownName(value, *field.message_type());
+  }
+  return field.enum_type() != nullptr && value.is_string() &&
+         field.enum_type()->FindValueByName(value.get<std::string>()) == nullptr;
+}
+
+/// Whether an enumeration has a value that it does not know. The library ignores it together with unknown
+/// fields, and the request would do something else than it says.
+bool HasUnknownName(const text::Json& json, const Descriptor& type) {
+  if (!json.is_object()) {
+    return false;
+  }
+  for (const auto& [name, value] : json.items()) {
+    const FieldDescriptor* field = type.FindFieldByName(name);
+    field = field == nullptr ? type.FindFieldByCamelcaseName(name) : field;
+    if (field != nullptr && HasUnknownName(value, *field)) {
+      return true;
+    }
+  }
+  return false;
+}
+
+/// The first byte after the document at the beginning, or npos.
+std::size_t EndOfDocument(std::string_view text) {
+  std::size_t depth = 0;
+  bool in_string = false;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    if (in_string) {
+      i += c == '\\' ? 1 : 0;
+      in_string = c != '"';
+    } else if (c == '"') {
+      in_string = true;
+    } else if (c == '{' || c == '[') {
+      ++depth;
+    } else if (c == '}' || c == ']') {
+      if (depth <= 1) {
+        return i + 1;
+      }
+      --depth;
+    }
+  }
+  return std::string_view::npos;
+}
+
+}  // namespace
+
+std::string ToJson(const google::protobuf::Message& message) {
+  google::protobuf::util::JsonPrintOptions options;
+  options.preserve_proto_field_names = true;
+  std::string json;
+  // It fails for text that is no UTF-8 only, and all text here is cairn's own.
+  (void)google::protobuf::util::MessageToJsonString(message, &json, options);
+  return json;
+}
+
+Refusal FromJson(std::string_view json, google::protobuf::Message* message) {
+  // Each takes a few bytes here, and a hundred and more in memory.
+  if (std::ranges::count(json, '{') > kMostObjects) {
+    return {GrpcCode::kInvalidArgument, "the request has too many parts"};
+  }
+  google::protobuf::util::JsonParseOptions options;
+  if (google::protobuf::util::JsonStringToMessage({json.data(), json.size()}, message, options)
+          .ok()) {
+    return {};
+  }
+  message->Clear();
+  options.ignore_unknown_fields = true;
+  const auto status =
+      google::protobuf::util::JsonStringToMessage({json.data(), json.size()}, message, options);
+  if (!status.ok()) {
+    return {GrpcCode::kInvalidArgument, std::string(status.message())};
+  }
+  return HasUnknownName(text::Json::parse(json, nullptr, false), *message->GetDescriptor())
+             ? Refusal{GrpcCode::kInvalidArgument, "an enumeration has an unknown value"}
+             : Refusal();
+}
+
+std::vector<std::string_view> SplitDocuments(std::string_view body) {
+  constexpr std::string_view kSpace = " \t\r\n";
+  std::vector<std::string_view> documents;
+  for (;;) {
+    body.remove_prefix(std::min(body.find_first_not_of(kSpace), body.size()));
+    if (body.empty()) {
+      break;
+    }
+    const std::size_t end = std::min(EndOfDocument(body), body.size());
+    documents.push_back(body.substr(0, end));
+    body.remove_prefix(end);
+  }
+  return documents.empty() ? std::vector<std::string_view>{"{}"} : documents;
+}
+
+void JsonPieces::Begin(const FieldDescriptor* field) {
+  Object& object = open_.back();
+  if (object.array == field) {
+    *out_ += ',';
+    return;
+  }
+  *out_ += object.array != nullptr ? "]," : object.is_empty ? "" : ",";
+  *out_ += '"' + std::string(field->name()) + (field->is_repeated() ? "\":[" : "\":");
+  object = {.is_empty = false, .array = field->is_repeated() ? field : nullptr};
+}
+
+void JsonPieces::Open(const FieldDescriptor* field) {
+  if (field != nullptr) {
+    Begin(field);
+  }
+  *out_ += '{';
+  open_.emplace_back();
+}
+
+void JsonPieces::Add(const google::protobuf::Message& piece) {
+  std::vector<const FieldDescriptor*> fields;
+  piece.GetReflection()->ListFields(piece, &fields);
+  const FieldDescriptor* const array = open_.back().array;
+  if (fields.size() > 1 && fields.front() != array && std::ranges::count(fields, array) > 0) {
+    // The open array must go on first, whatever the numbers of the fields.
+    const std::unique_ptr<google::protobuf::Message> rest(piece.New());
+    const std::unique_ptr<google::protobuf::Message> elements(piece.New());
+    rest->CopyFrom(piece);
+    piece.GetReflection()->SwapFields(rest.get(), elements.get(), {array});
+    Add(*elements);
+    Add(*rest);
+  } else if (!fields.empty()) {
+    // The library writes {"first":…,"last":…}. An array at the end stays open for the next piece.
+    const std::string json = ToJson(piece);
+    const std::size_t from = json.find(':') + (fields.front()->is_repeated() ? 2 : 1);
+    const std::size_t to = json.size() - (fields.back()->is_repeated() ? 2 : 1);
+    Begin(fields.front());
+    out_->append(json, from, to - from);
+    open_.back().array = fields.back()->is_repeated() ? fields.back() : nullptr;
+  }
+}
+
+void JsonPieces::Close() {
+  *out_ += open_.back().array != nullptr ? "]}" : "}";
+  open_.pop_back();
+}
+
+}  // namespace cairn::door::etcd

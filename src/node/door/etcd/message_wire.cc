@@ -1,0 +1,76 @@
+#include "node/door/etcd/message_wire.h"
+
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/wire_format_lite.h>
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+
+namespace cairn::door::etcd {
+namespace {
+
+using google::protobuf::Descriptor;
+using google::protobuf::FieldDescriptor;
+using google::protobuf::internal::WireFormatLite;
+
+constexpr std::size_t kMostFields = 50'000;
+// The library reads no deeper ones.
+constexpr int kMostDepth = 100;
+
+/// Counts the fields, with those of the messages in it, until there are `most`.
+std::size_t CountFields(std::string_view bytes, const Descriptor& type, std::size_t most,
+                        int depth) {
+  google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(bytes.data()),
+                                            static_cast<int>(bytes.size()));
+  std::size_t count = 0;
+  while (count < most) {
+    const std::uint32_t tag = in.ReadTag();
+    if (tag == 0) {
+      break;
+    }
+    ++count;
+    if (WireFormatLite::GetTagWireType(tag) != WireFormatLite::WIRETYPE_LENGTH_DELIMITED) {
+      if (!WireFormatLite::SkipField(&in, tag)) {
+        break;
+      }
+      continue;
+    }
+    std::uint32_t size = 0;
+    const bool has_size = in.ReadVarint32(&size);
+    const auto place = static_cast<std::size_t>(in.CurrentPosition());
+    if (!has_size || size > bytes.size() - place) {
+      break;
+    }
+    const FieldDescriptor* const field =
+        type.FindFieldByNumber(WireFormatLite::GetTagFieldNumber(tag));
+    if (field != nullptr && field->message_type() != nullptr && depth < kMostDepth) {
+      count +=
+          CountFields(bytes.substr(place, size), *field->message_type(), most - count, depth + 1);
+    }
+    (void)in.Skip(static_cast<int>(size));
+  }
+  return count;
+}
+
+}  // namespace
+
+bool ReadMessage(std::string_view bytes, google::protobuf::Message* message) {
+  const bool may_have_many = bytes.size() > 2 * kMostFields;
+  if (may_have_many &&
+      CountFields(bytes, *message->GetDescriptor(), kMostFields, 0) >= kMostFields) {
+    return false;
+  }
+  return message->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+}
+
+std::string FieldPrefix(const FieldDescriptor& field, std::size_t bytes) {
+  std::array<std::uint8_t, 16> prefix{};  // two varints, of 32 and of 64 bits
+  std::uint8_t* end = WireFormatLite::WriteTagToArray(
+      field.number(), WireFormatLite::WIRETYPE_LENGTH_DELIMITED, prefix.data());
+  end = google::protobuf::io::CodedOutputStream::WriteVarint64ToArray(bytes, end);
+  return {prefix.data(), end};
+}
+
+}  // namespace cairn::door::etcd

@@ -1,0 +1,42 @@
+#include "node/door/etcd/open_streams.h"
+
+#include "net/http/server_options.h"
+
+namespace cairn::door::etcd {
+
+OpenStreams::OpenStreams(std::size_t most_connections) {
+  const net::http::ServerOptions server;
+  // The server keeps half of its memory for requests for large bodies.
+  budgets_ =
+      std::make_shared<Budgets>(Budgets{.connections = Budget(most_connections),
+                                        .streams = Budget(server.most_streams),
+                                        .body_bytes = Budget(server.most_request_bytes / 2)});
+}
+
+std::shared_ptr<void> OpenStreams::Open(const Channel::Context& call) {
+  const api::Caller* const client = call.caller.get();
+  if (client == nullptr) {
+    return budgets_;
+  }
+  const std::pair key(client->name, call.connection);
+  const std::size_t connections = budgets_->calls.contains(key) ? 0 : 1;
+  if ((connections > 0 && !budgets_->connections.Allows(client)) ||
+      !budgets_->streams.Allows(client) ||
+      (call.body_bytes > 0 && !budgets_->body_bytes.Allows(client, call.body_bytes))) {
+    return nullptr;
+  }
+  ++budgets_->calls[key];
+  budgets_->connections.Take(client, connections);
+  budgets_->streams.Take(client);
+  budgets_->body_bytes.Take(client, call.body_bytes);
+  return {this, [budgets = budgets_, caller = call.caller, key, bytes = call.body_bytes](void*) {
+            budgets->body_bytes.Release(caller.get(), bytes);
+            budgets->streams.Release(caller.get());
+            if (--budgets->calls.at(key) == 0) {
+              budgets->calls.erase(key);
+              budgets->connections.Release(caller.get());
+            }
+          }};
+}
+
+}  // namespace cairn::door::etcd

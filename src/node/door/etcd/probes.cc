@@ -1,0 +1,184 @@
+#include "node/door/etcd/probes.h"
+
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "api/ops/call.h"
+#include "api/readiness.h"
+#include "base/text/json.h"
+#include "node/door/liveness.h"
+
+namespace cairn::door::etcd {
+namespace {
+
+using etcdserverpb::HealthCheckResponse;
+
+constexpr char kProbeText[] = "text/plain; charset=utf-8";
+constexpr std::string_view kLivez = "/livez";
+constexpr std::string_view kReadyz = "/readyz";
+// The only check of /livez, and the only one that needs no answer of the node.
+constexpr std::string_view kAliveCheck = "serializable_read";
+
+bool HasStuckLoop(const Bridge& bridge) { return bridge.SinceLastTurn() >= kStuck; }
+
+bool IsBelow(std::string_view path, std::string_view root) {
+  return path.starts_with(root) && (path.size() == root.size() || path[root.size()] == '/');
+}
+
+/// `report` null: the node has not answered, or was not asked.
+std::vector<api::ReadinessCheck> EtcdChecks(const Bridge& bridge, const api::StatusReport* report) {
+  const std::string silence = report == nullptr ? "the node does not answer" : "";
+  const bool is_learner = report != nullptr && report->replica.role == "learner";
+  return {// A node that finds damage serves nothing of it, so there is no alarm to tell of.
+          {"data_corruption", silence},
+          {kAliveCheck, HasStuckLoop(bridge) ? "the node's loop hangs" : ""},
+          {"linearizable_read", report == nullptr ? silence : api::WhyNotReady(*report)},
+          {"non_learner", is_learner ? "the node has no vote" : silence}};
+}
+
+/// Those of the checks that the path names, and that the parameters do not exclude.
+std::vector<api::ReadinessCheck> AskedChecks(const net::http::Request& request,
+                                             std::vector<api::ReadinessCheck> checks) {
+  const std::string_view root = IsBelow(request.path, kLivez) ? kLivez : kReadyz;
+  const auto excluded = request.parameters.equal_range("exclude");
+  std::erase_if(checks, [&](const api::ReadinessCheck& check) {
+    const auto names_it = [&check](const auto& parameter) {
+      return parameter.second == check.name;
+    };
+    return (root == kLivez && check.name != kAliveCheck) ||
+           (request.path == root ? std::any_of(excluded.first, excluded.second, names_it)
+                                 : request.path.substr(root.size() + 1) != check.name);
+  });
+  return checks;
+}
+
+net::http::Reply ChecksReply(const net::http::Request& request,
+                             const std::vector<api::ReadinessCheck>& checks) {
+  std::string lines;
+  bool passes = true;
+  for (const auto& [name, problem] : checks) {
+    passes = passes && problem.empty();
+    lines += problem.empty() ? "[+]" + std::string(name) + " ok\n"
+                             : "[-]" + std::string(name) + " failed: " + problem + "\n";
+  }
+  if (passes) {
+    lines = (request.Parameter("verbose") ? lines : "") + "ok\n";
+  }
+  return {.status = passes ? 200 : HttpStatusOf(GrpcCode::kUnavailable),
+          .type = kProbeText,
+          .body = std::move(lines)};
+}
+
+net::http::Reply HealthReply(bool is_healthy) {
+  return {.status = is_healthy ? 200 : HttpStatusOf(GrpcCode::kUnavailable),
+          .body = text::Dump({{"health", is_healthy ? "true" : "false"}})};
+}
+
+/// Sends the reply for the node's status; null: it has not answered.
+void ReplyByStatus(Port* port, const net::http::ExchangePtr& exchange,
+                   std::function<net::http::Reply(const api::StatusReport*)> reply) {
+  struct Probe {
+    explicit Probe(Runner* runner) : task(runner, ThisProgram()) {}
+    ops::Call call{api::StatusCall{}, {.patience = api::kLoopHangs}};
+    Task task;
+  };
+  const auto probe = std::make_shared<Probe>(port->runner);
+  // The exchange owns the probe while it is open.
+  exchange->OnGone([probe] { probe->task.Stop(); });
+  probe->task.Run(&probe->call,
+                  [call = &probe->call, exchange, reply = std::move(reply)](Task::Event /*end*/) {
+                    exchange->Send(reply(std::get_if<api::StatusReport>(&call->reply())));
+                  });
+}
+
+/// etcd has a status only for the server as a whole, whose name is empty.
+HealthCheckResponse::ServingStatus ServingStatusOf(const Bridge& bridge, bool is_known) {
+  return !is_known                                        ? HealthCheckResponse::SERVICE_UNKNOWN
+         : HasStuckLoop(bridge) || bridge.facts().leaving ? HealthCheckResponse::NOT_SERVING
+                                                          : HealthCheckResponse::SERVING;
+}
+
+/// Has an output at once, and then every second.
+class EverySecond final : public ops::Op {
+ public:
+  EverySecond() : ops::Op({}) {}
+
+  ops::Step Next(Micros now) override {
+    if (ended()) {
+      return {};
+    }
+    if (now < next_) {
+      return {.kind = ops::Step::Kind::kWait, .until = next_};
+    }
+    next_ = now + kSecond;
+    return {.kind = ops::Step::Kind::kOutput};
+  }
+  void Take(api::ReplyBody /*reply*/) override {}
+  void Cancel() override { End(Status::Unavailable("the operation was cancelled")); }
+
+ private:
+  Micros next_ = 0;
+};
+
+}  // namespace
+
+bool IsProbe(std::string_view path) {
+  return path == "/health" || IsBelow(path, kLivez) || IsBelow(path, kReadyz);
+}
+
+void ServeProbe(Port* port, const net::http::ExchangePtr& exchange) {
+  const net::http::Request& request = exchange->request();
+  const Bridge& bridge = port->bridge();
+  if (request.path == "/health") {
+    if (request.Parameter("serializable") == "true") {
+      return exchange->Send(HealthReply(!HasStuckLoop(bridge)));
+    }
+    return ReplyByStatus(port, exchange, [&request](const api::StatusReport* report) {
+      const auto [first, last] = request.parameters.equal_range("exclude");
+      if (report != nullptr && !report->replica.out_of_space.empty() &&
+          std::none_of(first, last, [](const auto& one) { return one.second == "NOSPACE"; })) {
+        return net::http::Reply{
+            .status = HttpStatusOf(GrpcCode::kUnavailable),
+            .body = text::Dump({{"health", "false"}, {"reason", "ALARM NOSPACE"}})};
+      }
+      return HealthReply(report != nullptr && report->replica.quorum);
+    });
+  }
+  const std::vector<api::ReadinessCheck> checks = AskedChecks(request, EtcdChecks(bridge, nullptr));
+  if (checks.empty() && request.path != kLivez && request.path != kReadyz) {
+    exchange->Send({.status = 404, .type = kProbeText, .body = "Not Found\n"});
+  } else if (std::ranges::all_of(checks, [](const auto& one) { return one.name == kAliveCheck; })) {
+    exchange->Send(ChecksReply(request, checks));
+  } else {
+    ReplyByStatus(port, exchange, [&request, &bridge](const api::StatusReport* report) {
+      return ChecksReply(request, AskedChecks(request, EtcdChecks(bridge, report)));
+    });
+  }
+}
+
+Refusal Serve(Job* job, const etcdserverpb::HealthCheckRequest& request,
+              HealthCheckResponse* response) {
+  response->set_status(ServingStatusOf(job->port().bridge(), true));
+  return request.service().empty() ? Refusal() : Refusal{GrpcCode::kNotFound, "unknown service"};
+}
+
+Refusal Serve(Job* job, const etcdserverpb::HealthWatchRequest& request,
+              HealthCheckResponse* response) {
+  auto* const op = job->Make<EverySecond>();
+  const auto tell = [job, response, is_known = request.service().empty()] {
+    if (const auto now = ServingStatusOf(job->port().bridge(), is_known);
+        now != response->status()) {
+      response->set_status(now);
+      job->Send(*response, 0);
+    }
+  };
+  return job->Run(tell, [op] { return RefusalOf(op->status()); });
+}
+
+}  // namespace cairn::door::etcd

@@ -1,0 +1,397 @@
+#include "node/door/etcd/watch_stream.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/common/limits.h"
+
+namespace cairn::door::etcd {
+namespace {
+
+using net::http::Loop;
+
+constexpr std::size_t kMostWatchesOfAStream = 5'000;
+// A larger message needs a reservation.
+constexpr std::size_t kSmallMessageBytes = 64 * 1024;
+// So much is written before the client must have read it.
+constexpr std::size_t kBatchBytes = 256 * 1024;
+// One read: its last change may exceed the bound by a value and a previous value.
+constexpr std::size_t kOneReadBytes = kLargePartBytes + 2 * kMaxValueBytes;
+// While a watch catches up, the barrier moves on this often, so that the others get their events.
+constexpr Micros kBarrierTime = kSecond;
+// An idle watch asks the node again this often, unless it must notice a lost leader or report progress.
+constexpr std::uint32_t kIdleWaitMs = 10'000;
+
+}  // namespace
+
+WatchStream::WatchStream(Port* port, std::shared_ptr<Channel> channel)
+    : port_(port), channel_(std::move(channel)) {}
+
+void WatchStream::Receive(Incoming request) {
+  requests_.push_back(std::move(request));
+  Advance();
+}
+
+void WatchStream::Cancel() {
+  if (!std::exchange(is_over_, true)) {
+    port_->watches.budget.Release(channel_->context().caller.get(), watches_.size());
+  }
+  large_.reset();
+  barrier_.reset();
+  watches_.clear();
+  requests_.clear();
+  retry_.Cancel();
+  barrier_timer_.Cancel();
+}
+
+void WatchStream::End(const Refusal& status) {
+  Cancel();
+  channel_->End(status);
+}
+
+Revision WatchStream::StoreRevision() const { return port_->bridge().facts().revision; }
+
+void WatchStream::Send(Id id, Revision revision, Response* message) {
+  port_->Head(revision, message->mutable_header());
+  message->set_watch_id(id);
+  written_ += message->ByteSizeLong();
+  channel_->Send(*message);
+  if (message->canceled() && channel_->context().is_gateway) {
+    End({});  // It has one watch.
+  }
+}
+
+void WatchStream::Advance() {
+  const auto self = shared_from_this();
+  TellProgress();
+  while (!is_over_ && !requests_.empty() && !yields_ && MaySend(0, 0)) {
+    if (StoreRevision() == 0) {  // The node has not had its first turn.
+      retry_ = port_->bridge().loop().After(ops::kPause, [this] { Advance(); });
+      break;
+    }
+    const Incoming request = std::move(requests_.front());
+    requests_.pop_front();
+    Serve(request);
+    TellProgress();
+  }
+  if (is_over_ || awaits_room_) {
+    return;
+  }
+  std::size_t wanted = large_ && large_->needs_room ? kOneReadBytes : 0;
+  if (!large_ && granted_ == 0) {
+    for (auto next = stalled_.begin(); next != stalled_.end() && wanted < kBatchBytes; ++next) {
+      wanted += next->bytes;
+    }
+  }
+  // A new wait also returns a reservation that was not used.
+  if (wanted > 0 || written_ > 0 || yields_ || (reserves_ && granted_ == 0 && !large_)) {
+    awaits_room_ = true;
+    channel_->AwaitRoom(wanted, [this, wanted] { UseRoom(wanted); });
+  }
+}
+
+void WatchStream::UseRoom(std::size_t reserved) {
+  awaits_room_ = yields_ = false;
+  reserves_ = reserved > 0;
+  written_ = 0;
+  if (large_ && reserved >= kOneReadBytes && std::exchange(large_->needs_room, false)) {
+    Run(large_->watch);
+  }
+  while (!large_ && !stalled_.empty() && stalled_.front().bytes <= reserved) {
+    Watch* const watch = &watches_.at(stalled_.front().id);
+    watch->grant = stalled_.front().bytes;
+    stalled_.pop_front();
+    reserved -= watch->grant;
+    granted_ += watch->grant;
+    Follow(watch, /*at_once=*/true);
+  }
+  Advance();
+}
+
+void WatchStream::Serve(const Incoming& incoming) {
+  etcdserverpb::WatchRequest request;
+  if (const Refusal refusal = channel_->Parse(incoming, &request); !refusal.ok()) {
+    End(refusal);
+  } else if (request.has_create_request()) {
+    Create(request.mutable_create_request());
+  } else if (request.has_progress_request()) {
+    yields_ = true;  // A barrier takes a look at every watch.
+    asked_again_ = barrier_.has_value();
+    if (!barrier_) {
+      SetBarrier(StoreRevision());
+    }
+  } else if (const auto found = watches_.find(request.cancel_request().watch_id());
+             request.has_cancel_request() && found != watches_.end()) {
+    Response message;
+    Remove(&found->second, StoreRevision(), &message);
+  }
+}
+
+void WatchStream::Create(etcdserverpb::WatchCreateRequest* request) {
+  if (channel_->context().needs_leader && watches_.empty() && port_->IsLeaderless()) {
+    return End(NoLeaderRefusal());
+  }
+  const Revision now = StoreRevision();
+  if (request->watch_id() == 0) {
+    while (watches_.contains(next_id_)) {
+      ++next_id_;
+    }
+    request->set_watch_id(next_id_++);
+  }
+  const Id id = request->watch_id();
+  ops::WatchQuery query;
+  const api::Caller* const caller = channel_->context().caller.get();
+  Response message;
+  message.set_created(true);
+  message.set_cancel_reason(
+      watches_.contains(id) ? "mvcc: duplicate watch ID provided on the WatchStream"
+      : watches_.size() >= kMostWatchesOfAStream ? "mvcc: the stream has too many watches"
+      : !port_->watches.budget.Allows(caller)    ? "mvcc: the node has too many watches"
+                                                 : Translate(*request, now, &query));
+  if (message.cancel_reason().empty() &&
+      !port_->bridge().Allows(channel_->context().caller,
+                              api::RangeCall{.from = query.from, .to = query.to})) {
+    // etcd's clients compare this text.
+    message.set_cancel_reason(
+        "rpc error: code = PermissionDenied desc = etcdserver: permission denied");
+  }
+  if (!message.cancel_reason().empty()) {
+    message.set_canceled(true);
+    return Send(-1, now, &message);
+  }
+  Send(id, now, &message);
+  if (barrier_ && *barrier_ < now) {
+    SetBarrier(now);  // A lower report would make the client resume this watch before its start.
+  }
+  if (!channel_->context().needs_leader && !request->progress_notify()) {
+    query.wait_ms = kIdleWaitMs;
+  }
+  port_->watches.budget.Take(caller);
+  Follow(&watches_.try_emplace(id, port_->runner, channel_->context().caller, *request, query)
+              .first->second);
+}
+
+void WatchStream::Remove(Watch* watch, Revision revision, Response* message) {
+  const Id id = watch->id;
+  if (watch->state == Watch::State::kStalled) {
+    stalled_.erase(std::ranges::find(stalled_, id, &Stalled::id));
+  }
+  granted_ -= watch->grant;
+  behind_.erase(id);
+  watches_.erase(id);
+  port_->watches.budget.Release(channel_->context().caller.get());
+  message->set_canceled(true);
+  Send(id, revision, message);
+}
+
+void WatchStream::Follow(Watch* watch, bool at_once) {
+  watch->pause.Cancel();
+  if (barrier_ && watch->revision >= *barrier_) {
+    watch->state = Watch::State::kResting;
+    granted_ -= std::exchange(watch->grant, 0);
+    return;
+  }
+  if (barrier_) {
+    behind_.insert(watch->id);
+  }
+  watch->op.Restart({.revision = watch->revision});
+  if (at_once || barrier_) {
+    watch->op.Hurry();
+  }
+  Run(watch);
+}
+
+void WatchStream::Run(Watch* watch) {
+  watch->state = Watch::State::kAsking;
+  watch->task.Run(&watch->op, [this, watch](Task::Event event) { Take(watch, event); });
+}
+
+void WatchStream::Take(Watch* watch, Task::Event event) {
+  const auto self = shared_from_this();
+  watch->task.Stop();
+  const std::size_t grant = std::exchange(watch->grant, 0);
+  granted_ -= grant;
+  if (channel_->context().needs_leader && port_->IsStalled()) {
+    End(NoLeaderRefusal());
+  } else if (event == Task::Event::kEnd) {
+    TakeFailure(watch, grant);
+  } else if (large_ && large_->watch == watch) {
+    TakeLarge();
+  } else {
+    TakeChanges(watch, grant);
+  }
+  Advance();
+}
+
+void WatchStream::TakeFailure(Watch* watch, std::size_t grant) {
+  const Code code = watch->op.status().code();
+  const Refusal refusal = RefusalOf(watch->op.status());
+  Response message;
+  if (code == Code::kCompacted) {
+    message.set_compact_revision(static_cast<std::int64_t>(watch->op.compacted()));
+  } else if (code == Code::kDenied && !channel_->context().is_gateway) {
+    message.set_cancel_reason(refusal.text);  // The client's other watches go on.
+  } else if (code == Code::kUnavailable) {
+    // Go's client gives up on "no leader". After any other text it resumes its watches.
+    return End(Refuse(GrpcCode::kUnavailable, "the node does not answer"));
+  } else {
+    return End(refusal);
+  }
+  if (large_ && large_->watch == watch) {
+    End(refusal);  // Its message is incomplete.
+  } else if (const std::size_t bytes = message.ByteSizeLong() + 1; MaySend(bytes, grant)) {
+    Remove(watch, 0, &message);
+  } else {
+    Stall(watch, bytes);
+  }
+}
+
+void WatchStream::TakeChanges(Watch* watch, std::size_t grant) {
+  const Revision complete = watch->op.position().revision;
+  const bool is_large = watch->BeginsLargeRevision();
+  if (is_large && !large_ && (!barrier_ || complete < *barrier_)) {
+    return BeginLarge(watch);
+  }
+  const Revision last = std::max(watch->revision, std::min(complete, barrier_.value_or(complete)));
+  Response message = watch->TakeEvents(last, watch->op.compacted());
+  const Micros now = Loop::now();
+  if (message.events().empty() &&
+      (!watch->wants_progress || now - watch->last_message < port_->facts.progress_every)) {
+    Reach(watch, last);
+    return is_large && large_ ? Stall(watch, kBatchBytes) : Follow(watch);
+  }
+  const std::size_t bytes = message.ByteSizeLong() + 1;
+  if (!MaySend(bytes, grant)) {
+    return Stall(watch, bytes);
+  }
+  Send(watch->id, std::min(last, StoreRevision()), &message);
+  Reach(watch, last);
+  watch->last_message = now;
+  const Micros pause = port_->watches.pace.Next(now);
+  if (bytes > kSmallMessageBytes / 2) {
+    Stall(watch, bytes);  // Its next message probably needs a reservation.
+  } else if (pause == 0 || barrier_) {
+    Follow(watch);
+  } else {
+    watch->state = Watch::State::kPausing;
+    watch->pause = port_->bridge().loop().After(pause, [this, watch] { Follow(watch); });
+  }
+}
+
+void WatchStream::BeginLarge(Watch* watch) {
+  watch->revision = watch->op.position().revision;
+  large_ = Large{.watch = watch, .compacted = watch->op.compacted()};
+  if (!watch->takes_fragments || channel_->context().is_gateway) {
+    return TakeLarge();
+  }
+  large_->phase = Large::Phase::kFragments;
+  large_->needs_room = true;
+  watch->op.previous().clear();
+  watch->op.Restart({.revision = watch->revision});
+}
+
+void WatchStream::TakeLarge() {
+  Large& large = *large_;
+  Watch* const watch = large.watch;
+  const Revision revision = watch->revision + 1;
+  const bool is_last = watch->op.position().revision >= revision;
+  Response piece = watch->TakeEvents(revision, large.compacted);
+  bool is_done = is_last;
+  switch (large.phase) {
+    case Large::Phase::kFragments:
+      large.bytes += piece.ByteSizeLong();
+      if (is_last ? large.bytes > 0 : !piece.events().empty()) {
+        piece.set_fragment(!is_last);
+        Send(watch->id, revision, &piece);
+      }
+      break;
+    case Large::Phase::kMeasuring:
+      large.bytes += piece.ByteSizeLong();
+      if (is_last && large.bytes > 0) {
+        Response head;
+        port_->Head(revision, head.mutable_header());
+        head.set_watch_id(watch->id);
+        channel_->Open(head.ByteSizeLong() + large.bytes, nullptr);
+        channel_->Add(head);
+        watch->op.Restart({.revision = watch->revision});
+        large.phase = Large::Phase::kPieces;
+        is_done = false;
+      }
+      break;
+    case Large::Phase::kPieces:
+      large.bytes -= piece.ByteSizeLong();
+      if (is_last && large.bytes != 0) {
+        return End(Refuse(GrpcCode::kUnavailable, "a revision has changed between two reads"));
+      }
+      channel_->Add(piece);
+      if (is_last) {
+        channel_->Close();
+      }
+      break;
+  }
+  if (is_done) {
+    large_.reset();
+    Reach(watch, revision);
+    watch->last_message = Loop::now();
+    Stall(watch, kSmallMessageBytes);
+  } else if (large.phase == Large::Phase::kMeasuring) {
+    Run(watch);
+  } else {
+    large.needs_room = true;
+  }
+}
+
+void WatchStream::Reach(Watch* watch, Revision revision) {
+  watch->revision = revision;
+  if (barrier_ && revision >= *barrier_) {
+    behind_.erase(watch->id);
+  }
+}
+
+bool WatchStream::MaySend(std::size_t bytes, std::size_t grant) const {
+  return !large_ &&
+         ((grant > 0 && bytes <= grant) || (bytes <= kSmallMessageBytes && written_ < kBatchBytes));
+}
+
+void WatchStream::Stall(Watch* watch, std::size_t bytes) {
+  watch->state = Watch::State::kStalled;
+  // More changes may have arrived when it reads again.
+  stalled_.push_back({watch->id, bytes + std::min(2 * bytes, kLargePartBytes)});
+}
+
+void WatchStream::SetBarrier(Revision revision) {
+  barrier_ = revision;
+  barrier_timer_ =
+      port_->bridge().loop().After(kBarrierTime, [this] { SetBarrier(StoreRevision()); });
+  for (auto& [id, watch] : watches_) {
+    if (watch.revision >= revision) {
+      continue;
+    }
+    behind_.insert(id);
+    if (watch.state == Watch::State::kAsking) {
+      watch.Hurry();
+    } else if (watch.state != Watch::State::kStalled) {
+      Follow(&watch);
+    }
+  }
+}
+
+void WatchStream::TellProgress() {
+  while (barrier_ && behind_.empty() && !large_) {
+    Response message;
+    Send(-1, *std::exchange(barrier_, std::nullopt), &message);
+    barrier_timer_.Cancel();
+    if (std::exchange(asked_again_, false)) {
+      SetBarrier(StoreRevision());
+      continue;
+    }
+    for (auto& [id, watch] : watches_) {
+      if (watch.state == Watch::State::kResting) {
+        Follow(&watch);
+      }
+    }
+  }
+}
+
+}  // namespace cairn::door::etcd

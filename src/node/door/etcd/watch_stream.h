@@ -1,0 +1,109 @@
+#pragma once
+// A stream of etcd's API with any number of watches, over gRPC or the gateway.
+//
+// Memory. The stream holds no events. A message for which the client has no room is dropped, and its watch
+// reads it again when room is reserved. A revision that takes several reads goes in fragments if the client
+// accepts them. Otherwise it is read twice: to measure it, and to send it as one message in pieces.
+//
+// Progress. A client resumes every watch after the revision of a progress report, so the report must lie
+// neither below an event that was sent nor above one that is still to come. A request for progress therefore
+// sets a barrier at the store's revision. The watches that are behind it catch up without waiting for
+// changes, and no watch sends an event beyond it until the report is out.
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+
+#include "node/door/etcd/channel.h"
+#include "node/door/etcd/port.h"
+#include "node/door/etcd/watch.h"
+
+namespace cairn::door::etcd {
+
+class WatchStream final : public Receiver, public std::enable_shared_from_this<WatchStream> {
+ public:
+  /// The port must outlive the call.
+  WatchStream(Port* port, std::shared_ptr<Channel> channel);
+  ~WatchStream() override { Cancel(); }
+
+  void Receive(Incoming request) override;
+  /// Watches go on.
+  void ReceiveEnd() override {}
+  void Cancel() override;
+
+ private:
+  using Id = std::int64_t;
+  using Response = etcdserverpb::WatchResponse;
+  /// A watch that waits for room for so many bytes.
+  struct Stalled {
+    Id id = 0;
+    std::size_t bytes = 0;
+  };
+  /// A revision that takes several reads. Nothing else is sent meanwhile.
+  struct Large {
+    enum class Phase : std::uint8_t { kFragments, kMeasuring, kPieces };
+
+    Watch* watch = nullptr;
+    Phase phase = Phase::kMeasuring;
+    Revision compacted = 0;  // at its beginning, so that both readings give the same events
+    std::size_t bytes = 0;   // of the events that were measured, and are not yet sent
+    bool needs_room = false;
+  };
+
+  /// Does what has become possible. Every callback ends with it.
+  void Advance();
+  void UseRoom(std::size_t reserved);
+  void Serve(const Incoming& incoming);
+  void Create(etcdserverpb::WatchCreateRequest* request);
+  /// Removes the watch, and sends its last message.
+  void Remove(Watch* watch, Revision revision, Response* message);
+
+  /// Reads the changes after those that the watch has sent.
+  void Follow(Watch* watch, bool at_once = false);
+  void Run(Watch* watch);
+  void Take(Watch* watch, Task::Event event);
+  void TakeFailure(Watch* watch, std::size_t grant);
+  void TakeChanges(Watch* watch, std::size_t grant);
+  void BeginLarge(Watch* watch);
+  void TakeLarge();
+  /// The watch has sent all events up to this revision.
+  void Reach(Watch* watch, Revision revision);
+  [[nodiscard]] bool MaySend(std::size_t bytes, std::size_t grant) const;
+  /// The watch goes on when there is room for a message of about this size.
+  void Stall(Watch* watch, std::size_t bytes);
+
+  void SetBarrier(Revision revision);
+  /// Reports progress if all watches have reached the barrier.
+  void TellProgress();
+
+  [[nodiscard]] Revision StoreRevision() const;
+  void Send(Id id, Revision revision, Response* message);
+  void End(const Refusal& status);
+
+  Port* const port_;
+  const std::shared_ptr<Channel> channel_;
+  bool is_over_ = false;
+  std::deque<Incoming> requests_;
+  bool yields_ = false;  // the next request waits for a later turn
+  net::http::Loop::Timer retry_;
+  std::map<Id, Watch> watches_;
+  Id next_id_ = 0;
+
+  std::size_t written_ = 0;  // bytes since the client last had room
+  std::size_t granted_ = 0;  // the sum of Watch::grant
+  bool awaits_room_ = false;
+  bool reserves_ = false;  // the last wait has reserved memory
+  std::deque<Stalled> stalled_;
+  std::optional<Large> large_;
+
+  std::optional<Revision> barrier_;
+  std::set<Id> behind_;       // the watches that have not reached it
+  bool asked_again_ = false;  // for progress, after the barrier was set
+  net::http::Loop::Timer barrier_timer_;
+};
+
+}  // namespace cairn::door::etcd

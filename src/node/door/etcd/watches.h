@@ -1,0 +1,18 @@
+#pragma once
+// What the watch streams of one port share. It belongs to the thread of the port.
+
+#include <cstddef>
+
+#include "node/door/budget.h"
+#include "node/door/etcd/pace.h"
+
+namespace cairn::door::etcd {
+
+inline constexpr std::size_t kMostWatchesOfAPort = 20'000;
+
+struct Watches {
+  Pace pace = {};
+  Budget budget = Budget(kMostWatchesOfAPort);  ///< For the watches of all streams.
+};
+
+}  // namespace cairn::door::etcd

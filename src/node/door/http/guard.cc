@@ -1,0 +1,140 @@
+#include "node/door/http/guard.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/text/json.h"
+#include "base/text/text.h"
+
+namespace cairn::door {
+namespace {
+
+constexpr int kNoContent = 204;
+constexpr int kWhoAreYou = 401;
+constexpr int kForbidden = 403;
+constexpr std::uint16_t kHttpPort = 80;
+constexpr std::uint16_t kHttpsPort = 443;
+
+/// "example.org:8443" of "https://example.org:8443".
+std::string NameIn(const std::string& origin) { return origin.substr(origin.find("//") + 2); }
+
+/// The site's own origin comes first.
+std::vector<std::string> OriginsOfSite(const HttpAddress& site) {
+  std::vector<std::string> origins;
+  const auto add = [&origins](const std::string& origin) {
+    if (std::ranges::find(origins, origin) == origins.end()) {
+      origins.push_back(origin);
+    }
+  };
+  const std::string host = site.host.find(':') == std::string::npos
+                               ? text::Lower(site.host)
+                               : "[" + text::Lower(site.host) + "]";
+  // People use the names of a loopback address for each other.
+  for (const std::string& name :
+       {host, std::string("127.0.0.1"), std::string("localhost"), std::string("[::1]")}) {
+    const std::string origin = (site.tls ? "https://" : "http://") + name;
+    add(origin + ":" + std::to_string(site.port));
+    if (site.port == (site.tls ? kHttpsPort : kHttpPort)) {
+      add(origin);  // browsers leave this port out
+    }
+  }
+  for (const std::string& url : site.urls) {
+    add(url.substr(0, url.find('/', url.find("//") + 2)));
+  }
+  return origins;
+}
+
+}  // namespace
+
+std::vector<std::string> OriginsOf(const std::vector<HttpAddress>& sites) {
+  std::vector<std::string> origins;
+  for (const HttpAddress& site : sites) {
+    if (site.port != 0) {
+      std::ranges::move(OriginsOfSite(site), std::back_inserter(origins));
+    }
+  }
+  return origins;
+}
+
+bool IsForMachines(const net::http::Request& request) {
+  return request.path == "/livez" || request.path == "/readyz" || request.path == "/metrics";
+}
+
+Status MayAsk(const net::http::Request& request, const HttpRealm& realm) {
+  const bool named = std::ranges::any_of(realm.sites, [&](const HttpAddress& site) {
+    const std::vector<std::string> origins = OriginsOfSite(site);
+    return site.port == realm.port &&
+           std::ranges::find(origins, text::Lower(request.host), NameIn) != origins.end();
+  });
+  if (!named && !request.host.empty() && !IsForMachines(request)) {
+    return Status::Denied("this server is not \"" + request.host +
+                          "\": call it by the address of the cluster file, or add this one to "
+                          "http_urls in its [[node]] table");
+  }
+  if (const auto origin = request.Header("origin")) {
+    const std::vector<std::string> origins = OriginsOf(realm.sites);
+    if (std::ranges::find(origins, text::Lower(*origin)) == origins.end()) {
+      return Status::Denied("a page of " + std::string(*origin) +
+                            " may not ask this cluster; if that is a proxy of a node, add it to "
+                            "http_urls in the node's [[node]] table");
+    }
+  }
+  return Status::Ok();
+}
+
+net::http::Reply JsonError(int status, std::string_view error, const std::string& why) {
+  return {.status = status,
+          .body = text::Dump({{"error", std::string(error)}, {"message", why}}) + "\n"};
+}
+
+net::http::Reply UsageError(const net::http::Request& /*request*/, int status,
+                            const std::string& why) {
+  return JsonError(status, "usage", why);
+}
+
+std::optional<net::http::Reply> Intercept(const net::http::Request& request, const HttpRealm& realm,
+                                          const TokenRule& tokens,
+                                          std::shared_ptr<const api::Caller>* caller) {
+  if (const Status may = MayAsk(request, realm); !may.ok()) {
+    return JsonError(kForbidden, CodeName(may.code()), may.message());
+  }
+  // A browser asks by OPTIONS what it may send, and HAProxy how the node is.
+  if (request.method == "OPTIONS" && (request.Header("origin") || !IsForMachines(request))) {
+    return WithCors(request, {.status = kNoContent});
+  }
+  if (!tokens.who_has) {
+    return std::nullopt;
+  }
+  *caller = request.token.empty() ? nullptr : tokens.who_has(request.token);
+  if (*caller != nullptr || tokens.is_open(request)) {
+    return std::nullopt;
+  }
+  std::string why =
+      request.token.empty()
+          ? "this cluster has keys: send a client's token in the header Authorization; `cairn "
+            "keys token` makes one"
+          : "no [[client]] table of the node's cluster file has the hash of this token";
+  if (request.token.empty() && request.peer != nullptr && tokens.who_shows) {
+    const auto shown = tokens.who_shows(request);
+    if (shown.ok()) {
+      *caller = shown.value();
+      return std::nullopt;
+    }
+    why = shown.status().message();
+  }
+  net::http::Reply reply = JsonError(kWhoAreYou, "denied", why);
+  reply.headers.emplace_back("WWW-Authenticate", "Bearer");
+  return WithCors(request, std::move(reply));
+}
+
+net::http::Reply WithCors(const net::http::Request& request, net::http::Reply reply) {
+  if (const auto origin = request.Header("origin")) {
+    reply.headers.emplace_back("Access-Control-Allow-Headers", "Authorization");
+    reply.headers.emplace_back("Access-Control-Allow-Origin", *origin);
+    reply.headers.emplace_back("Vary", "Origin");
+  }
+  return reply;
+}
+
+}  // namespace cairn::door

@@ -1,0 +1,38 @@
+#pragma once
+// The door for HTTP: health, metrics, the state of the node, and the page for people.
+
+#include <functional>
+#include <string>
+
+#include "node/door/http/feed.h"
+#include "node/door/http/guard.h"
+#include "node/door/http/node_facts.h"
+#include "node/door/http/site_watch.h"
+#include "node/door/server_door.h"
+
+namespace cairn::door {
+
+class HttpDoor final : public ServerDoor {
+ public:
+  /// Listens at facts.sites[facts.self]. `warn` writes a line to the log.
+  HttpDoor(HttpFacts facts, const std::function<void(const std::string&)>& warn);
+  ~HttpDoor() override;
+  HttpDoor(const HttpDoor&) = delete;
+  HttpDoor& operator=(const HttpDoor&) = delete;
+
+  void SetCallers(Callers callers, bool plain_links) override;
+  void SetFacts(const NodeFacts& facts) override;
+
+ private:
+  void Serve(const net::http::ExchangePtr& exchange);
+  void TakeTable(const Members& table);
+
+  Slot members_at_ = 0;  // for the node's thread; the rest is for that of the loop
+  HttpFacts http_facts_;
+  HttpRealm realm_;
+  TokenRule tokens_;
+  Feed feed_;
+  SiteWatch site_watch_;
+};
+
+}  // namespace cairn::door

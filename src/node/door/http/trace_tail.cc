@@ -1,0 +1,107 @@
+#include "node/door/http/trace_tail.h"
+
+#include <string>
+#include <utility>
+#include <variant>
+
+namespace cairn::door {
+namespace {
+
+constexpr Micros kTracePollInterval = 100'000;
+constexpr Micros kWholeTrace = ~Micros{0};
+constexpr std::size_t kTraceTailEvents = 100;
+
+text::Json TraceEventJson(const api::TraceEvent& event) {
+  const std::string name(api::RowOf(event.verb).name);
+  const bool is_arrival = event.from != 0 && event.verb != api::TraceVerb::kDecided;
+  text::Json json{{"verb", is_arrival ? "received" : name}, {"time", event.time}};
+  const auto add = [&json](const char* field, bool is_set, const auto& value) {
+    if (is_set) {
+      json[field] = value;
+    }
+  };
+  add("message", is_arrival, name);
+  add("to", event.to != 0, event.to);
+  add("from", event.from != 0, event.from);
+  add("ballot", !event.ballot.IsNone(), event.ballot.ToString());
+  add("accepted", !event.accepted.IsNone(), event.accepted.ToString());
+  add("first", event.first != 0, event.first);
+  add("slot", event.slot != 0, event.slot);
+  add("count", event.count != 0, event.count);
+  add("cut", event.cut, true);
+  add("refusal", event.refusal != api::Refusal::kNone, std::string(api::Describe(event.refusal)));
+  for (NodeId node = 1; node <= kMaxNodes; ++node) {
+    if ((event.by >> node & 1U) != 0) {
+      json["by"].push_back(node);
+    }
+  }
+  json["text"] = api::Describe(event);
+  return json;
+}
+
+}  // namespace
+
+TraceTail::TraceTail(Runner* runner, std::function<void()> on_crash)
+    : loop_(&runner->bridge().loop()),
+      on_crash_(std::move(on_crash)),
+      task_(runner, ThisProgram()) {}
+
+void TraceTail::Follow(bool follows) {
+  if (!follows) {
+    timer_.Cancel();
+    task_.Stop();
+  } else if (!follows_) {
+    Poll();
+  }
+  follows_ = follows;
+}
+
+text::Json TraceTail::TakeNew() {
+  earlier_.insert(earlier_.end(), new_.begin(), new_.end());
+  while (earlier_.size() > kTraceTailEvents) {
+    earlier_.pop_front();
+  }
+  return std::exchange(new_, {});
+}
+
+void TraceTail::Poll() {
+  // A call without a position skips to the present, so the feed of a busy node does not fall behind.
+  const bool skips = new_.size() >= kTraceTailEvents;
+  life_ = skips ? 0 : life_;
+  call_.emplace(api::TraceCall{.life = life_, .after = last_, .within = skips ? 0 : kWholeTrace},
+                ops::Terms{.patience = 2 * kSecond});
+  task_.Run(&*call_, [this](Task::Event /*event*/) { TakePart(); });
+}
+
+void TraceTail::TakePart() {
+  const auto* const part = std::get_if<api::TracePart>(&call_->reply());
+  if (part != nullptr) {
+    if (life_ == 0 ? part->last > last_ + part->events.size() : part->gap) {
+      Add({{"verb", "gap"},
+           {"time", part->events.empty() ? part->time : part->events.front().time},
+           {"text", "events may be missing"}});
+    }
+    life_ = part->life;
+    last_ = part->last;
+    for (const api::TraceEvent& event : part->events) {
+      Add(TraceEventJson(event));
+    }
+    if (!part->crash.empty()) {
+      Add({{"verb", "crash"},
+           {"time", part->crash_time},
+           {"when", part->crash},
+           {"text", "crash: " + part->crash}});
+      return on_crash_();
+    }
+  }
+  const bool has_more = part != nullptr && part->events.size() == api::kMostTraceEvents &&
+                        new_.size() < 2 * kTraceTailEvents;
+  timer_ = loop_->After(has_more ? 0 : kTracePollInterval, [this] { Poll(); });
+}
+
+void TraceTail::Add(text::Json event) {
+  event["number"] = ++added_;
+  new_.push_back(std::move(event));
+}
+
+}  // namespace cairn::door

@@ -1,0 +1,48 @@
+#pragma once
+// Polls the node's trace for the feed, and keeps its newest events as JSON (docs/reference/http.md).
+// It has a task of its own, because a node that is about to crash answers no other call.
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+
+#include "api/ops/call.h"
+#include "base/text/json.h"
+#include "node/door/task.h"
+
+namespace cairn::door {
+
+/// For the thread of the runner's loop.
+class TraceTail {
+ public:
+  /// The runner must outlive this object. `on_crash` must send the new events at once.
+  TraceTail(Runner* runner, std::function<void()> on_crash);
+
+  /// Starts or stops the polling.
+  void Follow(bool follows);
+  /// Returns the events since the last call. A "gap" event replaces those beyond a limit.
+  [[nodiscard]] text::Json TakeNew();
+  /// Returns the last events that TakeNew has returned.
+  [[nodiscard]] text::Json Earlier() const { return earlier_; }
+
+ private:
+  void Poll();
+  void TakePart();
+  void Add(text::Json event);
+
+  net::http::Loop* const loop_;
+  const std::function<void()> on_crash_;
+  std::deque<text::Json> earlier_;
+  std::deque<text::Json> new_;
+  std::uint64_t added_ = 0;
+  std::uint64_t life_ = 0;
+  std::uint64_t last_ = 1;  // A node's first event has the number 2.
+  bool follows_ = false;
+  std::optional<ops::Call> call_;
+  Task task_;
+  net::http::Loop::Timer timer_;
+};
+
+}  // namespace cairn::door

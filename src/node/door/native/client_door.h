@@ -1,0 +1,113 @@
+#pragma once
+// The door for cairn's own protocol (docs/internals/protocol.md) over ZeroMQ. It decodes frames
+// into single calls. Replies to one connection between two calls of Flush share a frame.
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "base/common/status.h"
+#include "net/codec/client_codec.h"
+#include "net/codec/sender.h"
+#include "net/wire/warn_limiter.h"
+#include "net/zmtp/listener.h"
+#include "node/door/door.h"
+#include "node/door/native/reply_queue.h"
+
+namespace cairn::door {
+
+struct ClientDoorOptions {
+  NodeId self = 0;
+  Hash cluster;  ///< Hash of the genesis block.
+  std::string cluster_name;
+  std::string host;  ///< The address to which the port is bound.
+  std::uint16_t client_port = 0;
+  /// Writes a line to the log; called at a bounded rate.
+  std::function<void(const std::string&)> warn;
+  /// This node's key; nothing if the links have none.
+  std::optional<keys::LinkKeys> key = std::nullopt;
+  std::size_t most_connections = 10'000;
+};
+
+class ClientDoor final : public Door {
+ public:
+  /// Starts to listen; errors are those of net::Listener::Open.
+  static Result<std::unique_ptr<ClientDoor>> Open(ClientDoorOptions options);
+
+  [[nodiscard]] int descriptor() const override { return port_->descriptor(); }
+  [[nodiscard]] bool MayReceive() override { return decoder_.left() > 0 || port_->MayReceive(); }
+  void Look() override;
+  void Tend() override;
+  void StayAlive() override { port_->StayAlive(); }
+  void Flush() override { replies_.Flush(); }
+
+  std::optional<InboundCall> Next() override;
+  void Reply(const ReturnAddress& to, const api::ReplyBody& body) override;
+  void SetCallers(Callers callers, bool plain_links) override;
+  void SetFormed(const Hash& block_1) override;
+  void SetFacts(const NodeFacts& facts) override;
+  [[nodiscard]] bool HasRoom(const ReturnAddress& to) const override;
+  void Await(ReturnAddress* to, std::size_t bytes) override;
+  void Owe(InboundCall call) override;
+  void Pay(const std::function<std::size_t(InboundCall&)>& serve,
+           const std::function<bool()>& time_is_up) override;
+  [[nodiscard]] bool OwesNow() const override { return !turns_.empty(); }
+  [[nodiscard]] bool IsDraining() const override { return facts_.leaving && port_->unsent() > 0; }
+  [[nodiscard]] net::Traffic traffic() const override { return port_->traffic(); }
+  [[nodiscard]] std::uint64_t dropped() const override { return dropped_; }
+  [[nodiscard]] std::uint64_t unsent() const override { return replies_.unsent() + lost_; }
+
+ private:
+  /// The resources of this node that a connection uses.
+  struct Account {
+    std::size_t calls = 0;
+    std::size_t bytes = 0;    // of these calls
+    std::size_t awaited = 0;  // bytes that are reserved for replies
+    std::deque<InboundCall> owed{};
+    bool in_turns = false;
+  };
+  ClientDoor(std::unique_ptr<net::Listener> port, ClientDoorOptions options);
+  void Drop(const std::string& why);
+  void OpenFrame();
+  std::optional<InboundCall> TakeCall();
+  [[nodiscard]] ReturnAddress AddressOf(std::uint64_t call_id) const;
+  void Refuse(std::uint64_t call_id, const Status& why, NodeId leader = 0);
+  [[nodiscard]] bool Overdrawn(std::uint64_t connection, const Account& account) const;
+  void Weigh(std::uint64_t connection);
+  void TakeNews();
+  void Close(std::uint64_t connection);
+  void Settle(const ReturnAddress& to);
+  /// Bytes of replies that the client has not read yet, including reserved ones.
+  [[nodiscard]] std::size_t Unread(std::uint64_t connection, const Account& account) const;
+  [[nodiscard]] std::size_t Unread() const { return port_->unsent() + awaited_; }
+  void TakeTurn(std::uint64_t connection, Account& account);
+
+  std::unique_ptr<net::Listener> port_;
+  std::optional<keys::LinkKeys> key_;
+  Callers callers_;
+  NodeFacts facts_;
+  net::Membership membership_;
+  net::WarnLimiter limiter_;
+  ReplyQueue replies_;
+  net::CallDecoder decoder_;
+  // Describes the frame whose calls the decoder returns.
+  ReturnAddress said_;
+  bool may_be_astray_ = false;
+  std::string remote_;
+  std::shared_ptr<const api::Caller> caller_;
+  std::unordered_map<std::uint64_t, Account> accounts_;
+  std::deque<std::uint64_t> turns_;     // have postponed calls, and there is room
+  std::vector<std::uint64_t> crowded_;  // have postponed calls, but all replies take too much
+  std::uint64_t refused_ = 0;
+  std::uint64_t dropped_ = 0;
+  std::uint64_t lost_ = 0;
+  std::size_t awaited_ = 0;     // of all connections
+  std::size_t open_bytes_ = 0;  // of all calls that are not yet replied to
+};
+
+}  // namespace cairn::door

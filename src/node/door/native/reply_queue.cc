@@ -1,0 +1,101 @@
+#include "node/door/native/reply_queue.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "net/codec/sender.h"
+
+namespace cairn::door {
+namespace {
+
+// Connections whose memory is kept; after a burst the rest is freed.
+constexpr std::size_t kKeptConnections = 256;
+// Bytes. Copying such a value costs more than a frame does.
+constexpr std::size_t kEndsAFrame = std::size_t{64} << 10;
+
+}  // namespace
+
+ReplyQueue::ReplyQueue(net::ClientHeader header, net::Listener* port, net::WarnLimiter* limiter)
+    : header_(std::move(header)), port_(port), limiter_(limiter) {}
+
+void ReplyQueue::Add(const ReturnAddress& to, const api::ReplyBody& body) {
+  Connection& connection = ConnectionOf(to);
+  if (connection.old_client != to.old_client) {
+    Send(connection);
+    connection.old_client = to.old_client;
+    connection.batch = NewBatch(to.old_client);
+  }
+  if (!connection.batch.Fits(body)) {
+    Send(connection);
+  }
+  const auto* const answer = std::get_if<api::Answer>(&body);
+  if (answer != nullptr && answer->value.size() >= kEndsAFrame) {
+    Send(connection, to.call_id, answer);
+  } else if (const Status status = connection.batch.Add(to.call_id, body); !status.ok()) {
+    ++unsent_;
+    limiter_->Warn("to a client: " + status.message());
+  }
+}
+
+net::ReplyBatch ReplyQueue::NewBatch(bool old_client) const {
+  net::ClientHeader header = header_;
+  header.version = old_client ? net::kOldClientVersion : header.version;
+  return net::ReplyBatch(header);
+}
+
+ReplyQueue::Connection& ReplyQueue::ConnectionOf(const ReturnAddress& to) {
+  const auto [place, added] = places_.try_emplace(to.connection, used_);
+  if (!added) {
+    return connections_[place->second];
+  }
+  if (used_ == connections_.size()) {
+    connections_.push_back({.batch = NewBatch(false)});
+  }
+  Connection& connection = connections_[used_++];
+  connection.id = to.connection;
+  connection.delimited = to.delimited;
+  return connection;
+}
+
+void ReplyQueue::SetFormed(const Hash& block_1) {
+  Flush();
+  header_.cluster.formed = block_1;
+  connections_.clear();  // their frames have the old header
+}
+
+void ReplyQueue::SetMembersAt(Slot slot) {
+  Flush();
+  header_.members_at = slot;
+  connections_.clear();
+}
+
+void ReplyQueue::Flush() {
+  for (std::size_t i = 0; i < used_; ++i) {
+    Send(connections_[i]);
+  }
+  used_ = 0;
+  places_.clear();
+  if (connections_.size() > kKeptConnections) {
+    connections_.erase(connections_.begin() + kKeptConnections, connections_.end());
+  }
+}
+
+void ReplyQueue::Send(Connection& connection, std::uint64_t call_id, const api::Answer* last) {
+  const std::size_t replies = connection.batch.size() + (last == nullptr ? 0 : 1);
+  if (replies == 0) {
+    return;
+  }
+  net::ZmtpFrame frame;
+  const auto allocate = [&frame](std::size_t bytes) { return frame.Allocate(bytes); };
+  const Status status = last == nullptr ? connection.batch.Write(allocate)
+                                        : connection.batch.WriteWith(call_id, *last, allocate);
+  if (!status.ok()) {
+    limiter_->Warn("to a client: " + status.message());
+    connection.batch = NewBatch(connection.old_client);
+  }
+  if (!status.ok() || !port_->Send(connection.id, std::move(frame), connection.delimited)) {
+    unsent_ += replies;
+  }
+}
+
+}  // namespace cairn::door

@@ -1,0 +1,60 @@
+#pragma once
+// The base of a door that serves a port over HTTP: a bridge to the node, a runner of ops, and a server, all
+// on one loop.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "net/http/server.h"
+#include "node/door/bridge.h"
+#include "node/door/task.h"
+
+namespace cairn::door {
+
+class ServerDoor : public Bridge {
+ public:
+  void SetCallers(Callers callers, bool plain_links) override {
+    Bridge::SetCallers(std::move(callers), plain_links);
+    server_->Start();
+  }
+  void ListOutages(std::vector<std::string>* notes) const override {
+    if (std::string outage = server_->outage(); !outage.empty()) {
+      notes->push_back(std::move(outage));
+    }
+  }
+  void SetFacts(const NodeFacts& facts) override {
+    Bridge::SetFacts(facts);
+    if (facts.leaving && !std::exchange(drains_, true)) {
+      server_->Drain();
+    }
+  }
+  [[nodiscard]] bool IsDraining() const override { return server_->draining(); }
+  [[nodiscard]] net::Traffic traffic() const override { return server_->traffic(); }
+  [[nodiscard]] std::uint64_t dropped() const override { return server_->refused(); }
+
+ protected:
+  explicit ServerDoor(const Options& options) : Bridge(options) {}
+
+  /// Opens the port; the derived constructor calls it last. If the cluster has keys, connections wait until
+  /// the clients are known.
+  void Listen(net::http::ServerOptions options) {
+    options.waits_for_start = has_keys();
+    server_ = std::make_unique<net::http::Server>(&loop(), std::move(options));
+  }
+  /// Ends all exchanges and the loop; the derived destructor calls it first.
+  void Close() {
+    server_->Stop();
+    loop().Stop();
+  }
+  [[nodiscard]] Runner* runner() { return &runner_; }
+
+ private:
+  Runner runner_{this};
+  std::unique_ptr<net::http::Server> server_;
+  bool drains_ = false;
+};
+
+}  // namespace cairn::door

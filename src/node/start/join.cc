@@ -1,0 +1,204 @@
+#include "node/start/join.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "base/common/printable.h"
+#include "base/system/clock.h"
+#include "base/text/text.h"
+#include "core/chain/block_format.h"
+#include "node/start/waiting_door.h"
+
+namespace cairn::start {
+namespace {
+
+constexpr auto kJoinPause = std::chrono::milliseconds(100);
+/// A client keeps to the first cluster that it meets, which may be the wrong one.
+constexpr Micros kJoinClientLasts = 10 * kSecond;
+constexpr Micros kNewReasonAfter = kSecond;
+constexpr Micros kSameReasonAfter = 30 * kSecond;
+
+std::string HowToForm(const config::Cluster& cluster) {
+  return "Only if you want a new, empty cluster instead, remove `key` from [cluster] in " +
+         cluster.path;
+}
+
+/// Why this node is of no help.
+std::string ObstacleAt(const client::NodeReport& node) {
+  const std::string who = "node " + std::to_string(node.node);
+  if (!node.report) {
+    return who + ": " + node.reason;
+  }
+  return node.report->cluster_key.empty() || !node.report->formed
+             ? who + " knows no cluster key yet"
+             : who + " belongs to another cluster, whose key is " +
+                   Printable(node.report->cluster_key, 80);
+}
+
+Status NobodyHasTheKey(const std::vector<client::NodeReport>& reports,
+                       const config::Cluster& cluster, NodeId self) {
+  std::string obstacles;
+  bool is_denied = false;
+  bool has_other_key = false;
+  for (const client::NodeReport& node : reports) {
+    if (node.node != self) {
+      obstacles += (obstacles.empty() ? "" : "; ") + ObstacleAt(node);
+      is_denied = is_denied || node.refused == Code::kDenied;
+      has_other_key = has_other_key || (node.report && !node.report->cluster_key.empty());
+    }
+  }
+  if (is_denied) {
+    return Status::Denied(fmt::format(
+        "the nodes do not admit this one. If it is new, run `cairn member add {0}` with this file; "
+        "if it was added with another key, `cairn member update {0}`; if it replaces a lost "
+        "machine, `cairn member replace {0}` ({1})",
+        self, obstacles));
+  }
+  return Status::Unavailable(fmt::format(
+      "no node shows the cluster key of its file ({}). {}; this node notices a change of the file. "
+      "{}",
+      obstacles,
+      has_other_key ? "If that is your cluster, write its key into the file as `key`, and "
+                      "otherwise correct the addresses"
+                    : "Start the other nodes, or correct their addresses",
+      HowToForm(cluster)));
+}
+
+/// One at a time, because a node that has pruned keeps these blocks outside its chain.
+Result<BlockPtr> AskForBlock(client::Client* client, NodeId node, Slot slot) {
+  // Not client::Expect: with it, g++ 14 warns here of an uninitialized value.
+  const Result<api::ReplyBody> reply = client->Ask(node, api::ChainCall{slot, slot}, true);
+  std::string why;
+  if (!reply.ok()) {
+    why = ": " + reply.status().message();
+  } else if (const auto* answer = std::get_if<api::Answer>(&reply.value())) {
+    why = ": " + client::RefusalOf(*answer).message();
+  } else if (const auto* part = std::get_if<api::ChainPart>(&reply.value());
+             part != nullptr && !part->blocks.empty() && part->blocks.front()->slot() == slot) {
+    return part->blocks.front();
+  }
+  return Status::Unavailable(fmt::format("node {} does not send block {}{}", node, slot, why));
+}
+
+Result<Founding> FoundingAt(client::Client* client, const client::NodeReport& node) {
+  const Result<BlockPtr> genesis = AskForBlock(client, node.node, 0);
+  const Result<BlockPtr> first = genesis.ok() ? AskForBlock(client, node.node, 1) : genesis;
+  if (!first.ok()) {
+    return first.status();
+  }
+  const Result<chain::GenesisParameters> parameters = chain::ReadGenesis(*genesis.value());
+  if (!parameters.ok() || first.value()->header.parent != genesis.value()->hash ||
+      first.value()->hash != *node.report->formed) {
+    return Status::Integrity(fmt::format(
+        "the blocks 0 and 1 of node {} are not those of its cluster: verify that node", node.node));
+  }
+  // Each later start makes the block again from its hash and the file's name.
+  chain::GenesisParameters expected = config::ParametersOf(client->cluster());
+  expected.nodes = parameters->nodes;
+  if (parameters.value() != expected) {
+    return Status::Usage(fmt::format(
+        "node {} belongs to the cluster {}: write that name into {}, and run the same program",
+        node.node, text::Quote(parameters->name), client->cluster().path));
+  }
+  return Founding{genesis.value(), first.value()->hash, node.node, node.report->replica.decided,
+                  node.report->cluster_key};
+}
+
+Status CheckIsMember(const api::StatusReport& report, const Block& genesis, NodeId self) {
+  const Members& table = report.members.table;
+  if (table.changed != 0) {
+    return table.Find(self) != nullptr
+               ? Status::Ok()
+               : Status::NotFound(fmt::format(
+                     "the cluster has no node {0}: run `cairn member add {0}` with this file",
+                     self));
+  }
+  const std::vector<NodeId> founders = chain::ReadGenesis(genesis)->nodes;
+  return std::ranges::find(founders, self) != founders.end()
+             ? Status::Ok()
+             : Status::NotFound(fmt::format(
+                   "the cluster has no node {0}, and its members are fixed below cluster version "
+                   "{1}: run `cairn upgrade`, and then `cairn member add {0}` with this file",
+                   self, kFourthVersion));
+}
+
+}  // namespace
+
+Result<Founding> AskForFounding(client::Client* client, NodeId self) {
+  const config::Cluster& cluster = client->cluster();
+  const std::vector<client::NodeReport> reports = client->StatusOfAll(/*with_others=*/true);
+  std::vector<const client::NodeReport*> with_key;
+  for (const client::NodeReport& node : reports) {
+    if (node.report && node.report->formed && node.report->cluster_key == cluster.cluster_key) {
+      with_key.push_back(&node);
+    }
+  }
+  if (with_key.empty()) {
+    return NobodyHasTheKey(reports, cluster, self);
+  }
+  std::ranges::stable_sort(with_key, std::ranges::greater(), [](const client::NodeReport* node) {
+    return node->report->replica.applied;
+  });
+  Status failure;
+  for (const client::NodeReport* const node : with_key) {
+    Result<Founding> founding = FoundingAt(client, *node);
+    if (founding.ok()) {
+      const Status member = CheckIsMember(*with_key.front()->report, *founding->genesis, self);
+      return member.ok() ? std::move(founding) : Result<Founding>(member);
+    }
+    failure = founding.status();
+  }
+  return failure;
+}
+
+Result<Founding> AwaitFounding(const config::Cluster& cluster, NodeId self,
+                               const std::function<void(const std::string&)>& say,
+                               const std::function<void()>& between_tries) {
+  config::Cluster others = cluster;
+  std::erase_if(others.nodes, [self](const config::NodeAddress& node) { return node.id == self; });
+  if (others.nodes.empty()) {
+    return Status::Usage(fmt::format(
+        "node {} has no chain, and its file has a cluster key, so it must join that cluster; but "
+        "the file names no other node. Add one (`cairn member list --toml` prints all), or restore "
+        "a backup. {}",
+        self, HowToForm(cluster)));
+  }
+  const Result<std::unique_ptr<WaitingDoor>> door = WaitingDoor::Open(
+      cluster, self,
+      fmt::format("node {} has no chain and is waiting to join its cluster; its log says why",
+                  self));
+  if (!door.ok()) {
+    return door.status();
+  }
+  std::string said;
+  Micros said_at = 0;
+  for (;;) {
+    client::Client asker(others, {.timeout = 2 * kSecond}, client::RealEnvironment(others));
+    for (const Micros began = system::MonotonicNow();
+         system::MonotonicNow() - began < kJoinClientLasts;) {
+      Result<Founding> founding = AskForFounding(&asker, self);
+      if (founding.ok()) {
+        return founding;
+      }
+      const std::string& reason = founding.status().message();
+      const Micros now = system::MonotonicNow();
+      if (said.empty() || now - said_at >= (reason == said ? kSameReasonAfter : kNewReasonAfter)) {
+        say("waiting to join: " + reason);
+        said = reason;
+        said_at = now;
+      }
+      std::this_thread::sleep_for(kJoinPause);
+      if (between_tries) {
+        between_tries();
+      }
+    }
+  }
+}
+
+}  // namespace cairn::start
