@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/keys/key_file.h"
-#include "tests/node/fixture.h"
+#include "tests/unit/node/fixture.h"
 
 namespace cairn::attacks {
 

@@ -4,7 +4,7 @@
 #include <poll.h>
 
 #include "tests/attacks/stage.h"
-#include "tests/net/strangers.h"
+#include "tests/unit/net/strangers.h"
 
 namespace cairn::attacks {
 namespace {

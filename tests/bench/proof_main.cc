@@ -19,8 +19,8 @@
 #include "core/chain/head.h"
 #include "core/chain/proof_check.h"
 #include "core/chain/proof_maker.h"
-#include "tests/chain/history_levels.h"
-#include "tests/chain/signing.h"
+#include "tests/unit/core/chain/history_levels.h"
+#include "tests/unit/core/chain/signing.h"
 
 namespace cairn {
 namespace {

@@ -13,7 +13,7 @@
 #include "storage/ledger/log_scan.h"
 #include "storage/ledger/schema.h"
 #include "tests/fuzz/memory_file.h"
-#include "tests/net/random_messages.h"
+#include "tests/unit/net/random_messages.h"
 
 namespace cairn::fuzz {
 namespace {

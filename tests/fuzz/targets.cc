@@ -27,15 +27,15 @@
 #include "node/door/http/guard.h"
 #include "node/door/http/parameters.h"
 #include "proto/etcd/etcd.pb.h"
-#include "tests/backup/backup_stage.h"
-#include "tests/bolt/snapshot_sample.h"
-#include "tests/chain/proof_stage.h"
-#include "tests/checkpoint/checkpoint_stage.h"
 #include "tests/fuzz/curve_client.h"
 #include "tests/fuzz/stored_targets.h"
 #include "tests/fuzz/text_targets.h"
-#include "tests/net/random_messages.h"
-#include "tests/offline/export_sample.h"
+#include "tests/unit/cli/offline/export_sample.h"
+#include "tests/unit/core/chain/proof_stage.h"
+#include "tests/unit/core/checkpoint/checkpoint_stage.h"
+#include "tests/unit/formats/backup/backup_stage.h"
+#include "tests/unit/formats/bolt/snapshot_sample.h"
+#include "tests/unit/net/random_messages.h"
 
 namespace cairn::fuzz {
 namespace {

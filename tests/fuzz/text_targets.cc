@@ -21,7 +21,7 @@
 #include "net/grpc/framing.h"
 #include "node/door/etcd/peer_url.h"
 #include "tests/fuzz/memory_file.h"
-#include "tests/offline/export_sample.h"
+#include "tests/unit/cli/offline/export_sample.h"
 
 namespace cairn::fuzz {
 namespace {

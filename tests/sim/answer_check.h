@@ -1,7 +1,7 @@
 #pragma once
 // What clients were told, compared with the chain. Every answer names a place in the chain: a write
 // the block that decided it, a read the slot at which it read. So the chain is the witness: each
-// answer must be the one of a sequential replay (the model of the store, tests/kv/store_model.h), and
+// answer must be the one of a sequential replay (the model of the store, tests/unit/core/kv/store_model.h), and
 // what was answered before another operation began must stand before it in the chain. This takes
 // linear time and covers transactions, which history.h does not. An operation that was open during a
 // restore must agree with the chain before it or with the one after it.

@@ -5,11 +5,11 @@
 #include <cstdint>
 #include <string>
 
-#include "kv/random_requests.h"
 #include "sim/answer_check.h"
 #include "sim/history.h"
 #include "sim/worker.h"
 #include "sim/world.h"
+#include "unit/core/kv/random_requests.h"
 
 namespace cairn::sim {
 

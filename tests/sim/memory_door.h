@@ -8,7 +8,7 @@
 
 #include "core/engine/environment.h"
 #include "sim/world.h"
-#include "tests/engine/queue_door.h"
+#include "tests/unit/core/engine/queue_door.h"
 
 namespace cairn::sim {
 

@@ -9,11 +9,11 @@
 
 #include "api/ops/session.h"
 #include "api/ops/watch.h"
-#include "kv/random_requests.h"
 #include "sim/answer_check.h"
 #include "sim/history.h"
 #include "sim/op_driver.h"
 #include "sim/worker.h"
+#include "unit/core/kv/random_requests.h"
 
 namespace cairn::sim {
 

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "client/client.h"
-#include "kv/random_requests.h"
 #include "sim/answer_check.h"
 #include "sim/doors.h"
 #include "sim/fiber.h"
@@ -17,6 +16,7 @@
 #include "sim/range_reader.h"
 #include "sim/worker.h"
 #include "sim/world.h"
+#include "unit/core/kv/random_requests.h"
 
 namespace cairn::sim {
 

@@ -1,6 +1,6 @@
 #pragma once
 // The replay of one era's chain, by the real state machine in whole blocks and by the model of the store
-// (tests/kv/store_model.h). It compares the two, and remembers what the checks of answers look up.
+// (tests/unit/core/kv/store_model.h). It compares the two, and remembers what the checks of answers look up.
 
 #include <functional>
 #include <map>
@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "core/kv/state_machine.h"
-#include "kv/store_model.h"
 #include "sim/retention_model.h"
 #include "sim/roll.h"
+#include "unit/core/kv/store_model.h"
 
 namespace cairn::sim {
 

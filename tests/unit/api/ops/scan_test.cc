@@ -1,0 +1,222 @@
+#include "api/ops/scan.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <random>
+
+#include "api/compaction.h"
+#include "api/ops/versions.h"
+#include "base/common/limits.h"
+#include "unit/api/ops/fake_node.h"
+
+namespace cairn::ops::testing {
+namespace {
+
+constexpr api::LeaseId kLease = 5;
+
+/// What etcd does with all entries in memory, before the limit.
+Entries Sorted(Entries all, const Shape& shape) {
+  std::erase_if(all, [&](const api::Entry& entry) {
+    const api::RevisionFilter& filter = shape.filter;
+    return entry.revision < filter.least ||
+           (filter.most_created != 0 && entry.created > filter.most_created);
+  });
+  const auto less = [&](const api::Entry& a, const api::Entry& b) {
+    return shape.sort == SortBy::kKey       ? a.key < b.key
+           : shape.sort == SortBy::kVersion ? a.version < b.version
+           : shape.sort == SortBy::kCreated ? a.created < b.created
+           : shape.sort == SortBy::kValue   ? a.value < b.value
+                                            : a.revision < b.revision;
+  };
+  std::ranges::stable_sort(all, [&](const auto& a, const auto& b) {
+    return shape.descending ? less(b, a) : less(a, b);
+  });
+  for (api::Entry& entry : all) {
+    entry.value = shape.keys_only ? "" : entry.value;
+  }
+  return all;
+}
+
+TEST(Scan, AgreesWithASortInMemoryWhileOthersWrite) {
+  std::mt19937 random(41);
+  const auto below = [&](std::uint64_t end) -> std::uint64_t { return random() % end; };
+  for (int run = 0; run < 1500; ++run) {
+    SCOPED_TRACE(run);
+    FakeNode node;
+    node.Do(cairn::Op::kLease, {}, api::EncodeGrant({kLease, 100}));
+    const auto change = [&] {
+      const std::string key = KeyOf(static_cast<int>(below(16)));
+      below(6) == 0
+          ? node.Do(cairn::Op::kDel, key, {})
+          : node.Do(
+                {.then = {api::TxnPut{key, std::string(1 + below(4), 'v'), below(2) * kLease}}});
+    };
+    for (std::uint64_t i = below(30); i > 0; --i) {
+      change();
+    }
+    node.is_old = below(2) == 0;
+    node.limits.entries = 1 + below(6);
+    node.limits.versions = 1 + below(30);
+    Query query{.from = below(2) == 0 ? "" : KeyOf(3),
+                .to = below(2) == 0 ? "" : KeyOf(13),
+                .shape = {.limit = below(2) * below(20),
+                          .keys_only = below(3) == 0,
+                          .count_only = below(8) == 0,
+                          .counts = below(2) == 0,
+                          .finds_next = below(2) == 0,
+                          .filter = {.least = below(3) / 2 * below(20),
+                                     .most_created = below(3) / 2 * below(20)},
+                          .sort = static_cast<SortBy>(below(2) * below(5)),
+                          .descending = below(2) == 0},
+                .lease = below(4) / 3 * kLease,
+                .memory = 1 + below(1000)};
+    const Shape& shape = query.shape;
+    const Revision revision = node.revision();
+    Entries all = node.Present(query.from, query.to);
+    std::erase_if(all,
+                  [&](const api::Entry& entry) { return query.lease != 0 && entry.lease == 0; });
+    Entries due = shape.count_only ? Entries() : Sorted(all, shape);
+    std::optional<std::string> next;
+    if (shape.limit != 0 && due.size() > shape.limit) {
+      next = due[shape.limit].key;
+      due.resize(shape.limit);
+    }
+    if (below(3) == 0) {
+      query.revision = revision;
+      query.finds_present = true;
+      change();
+    }
+    const Revision present = node.revision();
+    node.before = [&](const api::CallBody&) {
+      if (node.calls > 0 && node.calls < 8) {
+        change();
+      }
+      return std::nullopt;
+    };
+    Scan scan(query);
+    for (int pass = 0; pass < 2; ++pass, scan.Restart()) {
+      ASSERT_EQ(node.Drain(&scan), due);
+      ASSERT_TRUE(scan.status().ok());
+      const Summary& found = scan.summary();
+      ASSERT_EQ(found.revision, revision);
+      ASSERT_EQ(found.present, present);
+      ASSERT_EQ(found.returned, due.size());
+      ASSERT_TRUE(!(shape.counts || shape.count_only) || found.count == all.size());
+      ASSERT_TRUE(!(shape.counts || shape.finds_next) || found.more == next.has_value());
+      ASSERT_TRUE(!shape.finds_next || found.next == next);
+    }
+  }
+}
+
+/// Each value fills a part.
+void FillLarge(FakeNode* node, int keys) {
+  node->limits.bytes = 100;
+  for (int i = 0; i < keys; ++i) {
+    node->Put(KeyOf(i), std::string(1000, 'v'));
+  }
+}
+
+TEST(Scan, LoadsNoNeedlessValues) {
+  FakeNode node;
+  FillLarge(&node, 60);
+  for (const Shape& shape :
+       {Shape{.limit = 1, .counts = true, .descending = true}, Shape{.count_only = true},
+        Shape{.limit = 34, .counts = true}, Shape{.limit = 34, .finds_next = true},
+        Shape{.limit = 2, .counts = true, .sort = SortBy::kCreated}}) {
+    node.values = 0;
+    Scan scan({.shape = shape});
+    EXPECT_EQ(node.Drain(&scan).size(), shape.limit);
+    EXPECT_EQ(node.values, static_cast<int>(shape.limit));
+  }
+}
+
+TEST(Scan, HoldsNoMoreThanItsMemoryAndOnePart) {
+  FakeNode node;
+  FillLarge(&node, 60);
+  for (const Revision revision : {Revision{0}, node.revision()}) {
+    for (const Shape& shape : {Shape{}, Shape{.descending = true}, Shape{.sort = SortBy::kValue},
+                               Shape{.sort = SortBy::kRevision}}) {
+      Scan scan({.shape = shape, .revision = revision, .memory = 5000});
+      std::size_t held = 0;  // entries since the last call
+      node.before = [&held](const api::CallBody&) { return held = 0, std::nullopt; };
+      while (node.Pull(&scan)) {
+        held += scan.entries().size();
+        EXPECT_LE(held, 5U);
+      }
+      EXPECT_EQ(scan.summary().returned, 60U);
+    }
+  }
+}
+
+TEST(Scan, SortsManySmallValuesWithoutACallForEach) {
+  FakeNode node;
+  for (int i = 0; i < 600; ++i) {
+    node.Put(std::to_string(i), std::string(100, 'v'));
+  }
+  Scan all({});
+  ASSERT_EQ(node.Drain(&all).size(), 600U);
+  const int one_pass = std::exchange(node.calls, 0);
+  Scan scan({.shape = {.sort = SortBy::kRevision}, .memory = 100'000});
+  EXPECT_EQ(node.Drain(&scan).size(), 600U);
+  EXPECT_LE(node.calls, 2 * one_pass);
+}
+
+TEST(Scan, ReadsOneKeyWithOneCall) {
+  FakeNode node;
+  node.Put("k", "v");
+  Scan scan({.from = "k",
+             .to = api::KeyAfter("k"),
+             .shape = {.limit = 1, .counts = true, .descending = true}});
+  EXPECT_EQ(node.Drain(&scan).size(), 1U);
+  EXPECT_EQ(node.calls, 1);
+}
+
+TEST(Scan, GoesOnAfterTheLongestKeyWithAKeyThatIsAllowed) {
+  FakeNode node;
+  node.is_old = true;
+  node.Put(std::string(kMaxKeyBytes, 'a'), "v");
+  node.Put("b", "v");
+  node.before = [](const api::CallBody& call) {
+    EXPECT_LE(std::get<api::RangeCall>(call).from.size(), kMaxKeyBytes);
+    return std::nullopt;
+  };
+  Scan scan({.shape = {.limit = 1, .counts = true}});
+  node.Drain(&scan);
+  EXPECT_EQ(scan.summary().count, 2U);
+}
+
+TEST(Scan, SurvivesACompactionOnlyAfterItsFirstPart) {
+  FakeNode node;
+  FillLarge(&node, 3);
+  Scan begun({});
+  Scan late({.revision = node.revision()});
+  ASSERT_TRUE(node.Pull(&begun));
+  node.Put("z", "v");
+  node.Do(cairn::Op::kCompact, {}, api::EncodeCompaction(node.revision()));
+  EXPECT_EQ(node.Drain(&begun).size(), 2U);
+  begun.Restart();
+  EXPECT_EQ(node.Drain(&begun).size(), 3U);
+  EXPECT_TRUE(node.Drain(&late).empty());
+  EXPECT_EQ(late.status().code(), Code::kCompacted);
+}
+
+TEST(Versions, ComeNewestFirstOverSeveralParts) {
+  FakeNode node;
+  node.limits.blocks = 2;
+  for (int i = 1; i <= 7; ++i) {
+    node.Put("k", std::to_string(i));
+  }
+  for (const auto& [limit, due] : {std::pair(0U, "7654321"), std::pair(3U, "765")}) {
+    Versions versions("k", limit);
+    std::string values;
+    for (const api::Entry& entry : node.Drain(&versions)) {
+      values += entry.value;
+    }
+    EXPECT_EQ(values, due);
+    EXPECT_EQ(versions.count(), values.size());
+  }
+}
+
+}  // namespace
+}  // namespace cairn::ops::testing

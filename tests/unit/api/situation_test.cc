@@ -1,0 +1,44 @@
+#include "api/situation.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/unit/base/common/contains.h"
+
+namespace cairn::api {
+namespace {
+
+using Kind = Situation::Kind;
+
+Situation Of(Kind kind) { return {kind, 1, 3, 5, 2, {4, 5}, {2}, {}}; }
+
+TEST(SituationTest, EverySituationIsASentenceOfItsOwn) {
+  std::vector<std::string> sentences;
+  for (int kind = 0; kind <= static_cast<int>(Kind::kLed); ++kind) {
+    const std::string words = Describe(Of(static_cast<Kind>(kind)));
+    EXPECT_TRUE(Contains(words, "node")) << words;
+    EXPECT_EQ(std::count(sentences.begin(), sentences.end(), words), 0) << words;
+    sentences.push_back(words);
+  }
+}
+
+TEST(SituationTest, WithoutAMajorityThePersonLearnsHowManyNodesAreNeeded) {
+  EXPECT_EQ(
+      Describe(Of(Kind::kNoMajority)),
+      "no majority: node 1 is connected with 2 of 5 nodes (itself included) and 3 are needed");
+  EXPECT_TRUE(Contains(Describe(Of(Kind::kMajorityForgot)), "node 2 has lost its data"));
+  EXPECT_TRUE(Contains(Describe(Of(Kind::kForming)), "it waits for nodes 4 and 5"));
+}
+
+TEST(SituationTest, FullDisksAreNamedWithWhatTheyMean) {
+  Situation led = Of(Kind::kLed);
+  led.full = {{1, 2, 4}, FullDisks::Effect::kReadsOnly};
+  EXPECT_EQ(
+      Describe(led),
+      "node 3 leads; the disks of nodes 1, 2 and 4 are full: reads continue, writes are refused "
+      "until space is freed");
+  EXPECT_TRUE(Contains(Describe(FullDisks{{2}, FullDisks::Effect::kStuck}),
+                       "reads and writes are refused"));
+}
+
+}  // namespace
+}  // namespace cairn::api

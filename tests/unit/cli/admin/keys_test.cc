@@ -1,0 +1,47 @@
+#include "cli/admin/keys.h"
+
+#include <gtest/gtest.h>
+
+#include <sstream>
+
+#include "base/keys/key_file.h"
+#include "tests/unit/storage/temp_directory.h"
+
+namespace cairn::cli {
+namespace {
+
+/// Runs `cairn keys …`, and returns its exit code and output.
+std::pair<int, std::string> RunKeys(const std::vector<std::string>& words) {
+  std::ostringstream out;
+  std::ostringstream err;
+  Streams streams = RealStreams();
+  streams.out = &out;
+  streams.err = &err;
+  int exit_code = -1;
+  CLI::App app;
+  GlobalOptions global;
+  AddKeys(&app, &global, &exit_code, streams);
+  std::vector<std::string> reversed(words.rbegin(), words.rend());
+  reversed.emplace_back("keys");
+  app.parse(reversed);
+  return {exit_code, out.str() + err.str()};
+}
+
+TEST(KeysVerbTest, ANewKeyComesWithItsTable) {
+  const storage::TempDirectory directory;
+  const std::string path = directory.Sub("bill.key");
+  const auto [code, text] = RunKeys({"new", "bill", "--role", "reader", "--out", path});
+  EXPECT_EQ(code, 0);
+  const auto keys = keys::LoadKeyFile(path);
+  ASSERT_TRUE(keys.ok());
+  EXPECT_NE(text.find("[[client]]\nname = \"bill\"\nkey = \"" + keys->link.public_key.Text() +
+                      "\"\nrole = \"reader\"\n"),
+            std::string::npos)
+      << text;
+  EXPECT_NE(RunKeys({"show", path}).second.find(keys->link.public_key.Text()), std::string::npos);
+  EXPECT_EQ(RunKeys({"new", "bill", "--out", path}).first, 2);
+  EXPECT_EQ(RunKeys({"show", directory.Sub("none")}).first, 2);
+}
+
+}  // namespace
+}  // namespace cairn::cli

@@ -1,0 +1,44 @@
+#include "cli/render/members_text.h"
+
+#include <gtest/gtest.h>
+
+#include "api/json/block_json.h"
+#include "cli/render/render.h"
+#include "unit/cli/render/reports.h"
+
+namespace cairn::cli {
+namespace {
+
+TEST(MembersTextTest, ARecordOfTheTableNamesEachNode) {
+  const Request record = MembersRequest({7,
+                                         {{1, MemberRole::kVoter, 0xab, 0, {"db1", 5001, 5101}},
+                                          {4, MemberRole::kJoining, 0, 9, {"db4", 5001, 5101}}}});
+  EXPECT_EQ(RequestText(record, "admin"),
+            "members: node 1 (voter) at db1:5001, node 4 (joining) at db4:5001  (by admin)");
+  const text::Json value = json::RequestJson(record, "")["value"];
+  EXPECT_EQ(value["previous"], 7);
+  EXPECT_EQ(text::Dump(value["members"][1]),
+            R"({"id":4,"role":"joining","admitted":9,"incarnation":null,"host":"db4",)"
+            R"("client_port":5001,"peer_port":5101,"http_port":null,"etcd_port":null,"key":null})");
+}
+
+TEST(MembersTextTest, NodesThatReportNoTableAreAllVoters) {
+  const client::Roll roll = client::TakeRoll(
+      {Report(1, "leader", 9, 1, true), Report(2, "follower", 9, 1, true),
+       Report(3, "follower", 9, 1, true), Report(4, "follower", 9, 1, true), Silent(5)});
+  EXPECT_EQ(BearsText(roll), "without node 5, 4 of 5 voters tolerate 1 further failure");
+  EXPECT_EQ(BearsText(client::TakeRoll({Report(1, "leader", 9, 1, true)})),
+            "1 voter tolerates no failure");
+}
+
+TEST(MembersTextTest, NodesWithTheSameDifferenceShareALine) {
+  std::vector<client::NodeReport> reports = {Report(1, "leader", 9, 1, true),
+                                             Report(2, "follower", 9, 1, true), Silent(3)};
+  reports[0].report->differences = {"the file lacks node 4"};
+  reports[1].report->differences = {"the file lacks node 4", "it runs elsewhere"};
+  EXPECT_EQ(DifferenceLines(reports),
+            "node 2: it runs elsewhere\nnodes 1 and 2: the file lacks node 4\n");
+}
+
+}  // namespace
+}  // namespace cairn::cli

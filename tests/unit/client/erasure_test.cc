@@ -1,0 +1,54 @@
+#include "client/erasure.h"
+
+#include <gtest/gtest.h>
+
+#include "api/erasure.h"
+#include "unit/client/fake_cluster.h"
+
+namespace cairn::client {
+namespace {
+
+class AwaitErasureTest : public ::testing::Test {
+ protected:
+  /// The node has this note until then.
+  void SetNote(NodeId node, std::string_view beginning, const std::string& files, Micros until) {
+    fake_.nodes[node].answer = [this, note = std::string(beginning) + files,
+                                until](const api::CallBody&) {
+      api::StatusReport report;
+      if (fake_.now < until) {
+        report.notes = {note};
+      }
+      return api::ReplyBody(report);
+    };
+  }
+  std::vector<Leftover> Await(const std::vector<Unpruned>& unpruned = {}) {
+    Client client(fake_.cluster, {}, fake_.MakeEnvironment());
+    return AwaitErasure(client, unpruned, [](const std::string&) {});
+  }
+
+  static constexpr Micros kForever = ~Micros{0};
+  FakeCluster fake_{2};
+};
+
+TEST_F(AwaitErasureTest, WaitsForAnErasureAndReturnsTheLeftovers) {
+  const Micros end = fake_.now + 30 * kSecond;
+  SetNote(1, api::kErasingNote, "state/7.sst", end);
+  SetNote(2, api::kLeftoverNote, "quarantine", kForever);
+  const std::vector<Leftover> leftovers = Await();
+  EXPECT_GE(fake_.now, end);
+  ASSERT_EQ(leftovers.size(), 1U);
+  EXPECT_EQ(leftovers[0].node, 2U);
+  EXPECT_EQ(leftovers[0].files, "quarantine");
+}
+
+TEST_F(AwaitErasureTest, NamesAStalledErasureAndANodeThatStops) {
+  SetNote(1, api::kErasingNote, "state/7.sst", kForever);
+  fake_.nodes[2].up = false;
+  const std::vector<Leftover> leftovers = Await();
+  ASSERT_EQ(leftovers.size(), 2U);
+  EXPECT_TRUE(leftovers[0].files.starts_with("state/7.sst: ")) << leftovers[0].files;
+  EXPECT_EQ(Await({{.node = 2}}).size(), 1U) << "an unpruned node is reported as that";
+}
+
+}  // namespace
+}  // namespace cairn::client

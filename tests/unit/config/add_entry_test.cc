@@ -1,0 +1,58 @@
+#include "config/add_entry.h"
+
+#include <gtest/gtest.h>
+
+#include <fstream>
+#include <string>
+
+#include "config/file_edit.h"
+#include "config/give_keys.h"
+#include "tests/unit/storage/temp_directory.h"
+
+namespace cairn::config {
+namespace {
+
+class AddEntryTest : public ::testing::Test {
+ protected:
+  static constexpr char kNode[] =
+      "[[node]]\r\nid = 1\r\nhost = \"\"\"\r\ndb1\"\"\"\r\nclient_port = 5001 # ours\r\npeer_port "
+      "= 5002";
+
+  void Begin(const std::string& cluster_table) {
+    std::ofstream(path_) << cluster_table << kNode;
+    ASSERT_TRUE(GiveKeys(path_).ok());
+  }
+  Status Write(NodeId id, const std::string& host) {
+    const Result<PlannedEntry> entry = PlanNodeEntry(LoadCluster(path_).value(), id, host);
+    return entry.ok() ? WriteNodeEntry(path_, entry->node, key_) : entry.status();
+  }
+
+  storage::TempDirectory directory_;
+  const std::string path_ = directory_.Sub("cluster.toml");
+  const std::string key_ = "cairn/" + std::string(64, 'a');
+};
+
+TEST_F(AddEntryTest, ANewNodeGetsFreePortsAndAKeyAndAMovedNodeKeepsBoth) {
+  Begin("[cluster]\r\nname = \"demo\"\r\n");
+  const NodeAddress before = LoadCluster(path_)->nodes.front();
+  ASSERT_TRUE(Write(2, "DB1").ok());
+  ASSERT_TRUE(Write(1, "db9").ok());
+  const Cluster file = LoadCluster(path_).value();
+  EXPECT_EQ(file.cluster_key, key_);
+  EXPECT_EQ(file.Find(1)->host, "db9");
+  EXPECT_EQ(file.Find(1)->key, before.key);
+  EXPECT_EQ(file.Find(2)->client_port, 5003);
+  EXPECT_EQ(file.Find(2)->peer_port, 5004);
+  EXPECT_EQ(file.Find(2)->key, keys::LoadKeyFile(KeyFileOfNode(file, 2))->link.public_key);
+  EXPECT_NE(ReadText(path_)->find("client_port = 5001 # ours\r\n"), std::string::npos);
+}
+
+TEST_F(AddEntryTest, AFileWithoutATableHeaderIsLeftUnchanged) {
+  Begin("cluster.name = \"demo\"\r\n");
+  const std::string before = ReadText(path_).value();
+  EXPECT_EQ(Write(2, "db2").code(), Code::kUsage);
+  EXPECT_EQ(ReadText(path_).value(), before);
+}
+
+}  // namespace
+}  // namespace cairn::config

@@ -1,0 +1,238 @@
+// How a node parks and wakes calls for the past, turn by turn: without sockets, and with the test's clock.
+
+#include "core/engine/reads.h"
+
+#include <gtest/gtest.h>
+
+#include "base/common/version.h"
+#include "core/chain/block_format.h"
+#include "core/engine/watches.h"
+#include "tests/unit/core/engine/memory_environment.h"
+#include "tests/unit/core/kv/random_requests.h"
+#include "tests/unit/core/kv/store_model.h"
+
+namespace cairn::engine {
+namespace {
+
+class EngineReadsTest : public ::testing::Test {
+ protected:
+  void Apply(Request request) {
+    const Slot slot = host_.machine.applied() + 1;
+    request.client = 1;
+    request.sequence = request.first_open = slot;
+    model_.Apply(request, slot);
+    AppendBlock(std::move(request));
+  }
+  void AppendBlock(Request request) {
+    kv::StateMachine& machine = host_.machine;
+    const Slot slot = machine.applied() + 1;
+    host_.chain[slot] = chain::Seal(slot, machine.applied_hash(), 0, {std::move(request)});
+    machine.Apply(*host_.chain[slot]);
+  }
+  void Put(int times) {
+    for (int i = 0; i < times; ++i) {
+      Apply({.key = "key", .value = "value"});
+    }
+  }
+  void Ask(std::uint64_t id, const api::RangeCall& call) { host_.Owe({{.call_id = id}, call}); }
+  /// A turn has time for one block.
+  void Turn() {
+    const auto time_is_up = [] { return true; };
+    reads_.Work(host_.now);
+    watches_.Work(host_.now, time_is_up);
+    index_.Work(host_.now, time_is_up);
+    const auto serve = [&](door::InboundCall& call) {
+      return RangeOf(call).view == api::View::kChanges ? watches_.Serve(call, true, time_is_up)
+                                                       : reads_.Serve(call, 1, time_is_up);
+    };
+    host_.Pay(serve, [] { return false; });
+  }
+  std::optional<api::RangePart> Take(std::uint64_t id) {
+    const auto reply = host_.replies.extract(id);
+    return reply ? std::optional(std::get<api::RangePart>(reply.mapped())) : std::nullopt;
+  }
+  /// The number of turns until the call has its reply.
+  int TurnsFor(const api::RangeCall& call) {
+    constexpr int kNever = 10'000;
+    Ask(0, call);
+    int turns = 0;
+    for (; !Take(0) && turns < kNever; ++turns) {
+      host_.now += 1'000;
+      Turn();
+    }
+    return turns;
+  }
+
+  /// Computes the statement of all entries under the head of this size.
+  Result<chain::Statement> Prove(Slot size, Revision revision = 0, const std::string& from = "") {
+    using Progress = replica::StatementMaker::Progress;
+    const TimeIsUp time_is_up = [] { return false; };
+    replica::StatementSources sources = reads_.ForStatements(time_is_up);
+    sources.root = [](Slot) { return Hash{}; };
+    replica::StatementMaker maker(
+        {"cairn", size, {}},
+        {.kind = chain::Question::Kind::kEntries, .from = from, .revision = revision}, true);
+    Result<Progress> progress = Progress::kMore;
+    while (progress.ok() && progress.value() != Progress::kDone) {
+      progress = maker.Step(host_.machine, sources);
+    }
+    return progress.ok() ? chain::DecodeStatement(maker.Take().body) : progress.status();
+  }
+
+  MemoryEnvironment host_;
+  kv::StoreModel model_;
+  RangeReplies replies_{&host_.env};
+  IndexKeeper index_{&host_.env, &replies_};
+  Reads reads_{&host_.env, &replies_, &index_};
+  Watches watches_{&host_.env, &replies_, &index_};
+};
+
+TEST_F(EngineReadsTest, AWatchOfRecentChangesDoesNotWaitForTheIndex) {
+  Put(100);
+  Ask(1, {.from = "key", .stale = true, .view = api::View::kVersions});
+  Ask(2, {.view = api::View::kChanges, .revision = model_.revision() - 1});
+  Turn();
+  EXPECT_FALSE(Take(1));
+  EXPECT_EQ(Take(2).value().entries, std::vector{model_.changes().back()});
+}
+
+TEST_F(EngineReadsTest, AWatchThatWaitsForTheIndexIsServedWhenItsBlocksAreLoaded) {
+  Put(3'000);
+  const int turns = TurnsFor({.view = api::View::kChanges, .revision = 1'500});
+  EXPECT_GT(turns, 1);
+  EXPECT_LT(turns, 500) << "the index needs 3,000";
+}
+
+TEST_F(EngineReadsTest, OnlyAWatchOfPreviousValuesKeepsTheIndexUpToDate) {
+  for (const bool previous : {false, true}) {
+    for (int i = 0; i < 1'000; ++i) {
+      Apply({.key = "other", .value = "value"});
+    }
+    for (int i = 0; i < 20; ++i) {
+      Put(1);
+      const int turns = TurnsFor({.view = api::View::kChanges,
+                                  .revision = model_.revision() - 1,
+                                  .with_previous = previous});
+      ASSERT_EQ(turns > 1, previous && i == 0) << "only the first previous value is old";
+    }
+    for (int i = 0; i < 1'000; ++i) {
+      Turn();
+    }
+    EXPECT_EQ(TurnsFor({.view = api::View::kAt, .revision = model_.revision() - 1}) == 1, previous);
+  }
+}
+
+TEST_F(EngineReadsTest, EachWatchGetsAllItsChangesOnceWithoutWaitingForItsTimeToEnd) {
+  std::vector<api::RangeCall> watches = {{},
+                                         {.from = "u", .to = api::KeyAfter("u")},
+                                         {.from = "u", .to = api::KeyAfter("u")},
+                                         {.from = "v", .to = "x"},
+                                         {.from = "y"}};
+  std::vector<std::vector<api::Entry>> seen(watches.size());
+  for (std::size_t id = 0; id < watches.size(); ++id) {
+    watches[id].view = api::View::kChanges;
+    watches[id].wait_ms = 600;
+    Ask(id, watches[id]);
+  }
+  kv::RandomRequests random(1);
+  random.compactions = false;
+  const auto step = [&] {
+    const std::size_t id = random.Below(2 * watches.size());
+    if (id >= watches.size()) {
+      Turn();
+    } else if (const auto part = Take(id)) {
+      seen[id].insert(seen[id].end(), part->entries.begin(), part->entries.end());
+      watches[id].revision = part->revision;
+      watches[id].place = part->place;
+      Ask(id, watches[id]);
+    }
+  };
+  for (int round = 0; round < 200; ++round) {
+    for (std::uint64_t left = random.Below(20); left > 0; --left) {
+      host_.now += random.Below(8) == 0 ? random.Below(kSecond) : 0;
+      random.Below(2) == 0 ? Apply(random.Next()) : step();
+    }
+    for (int i = 0;
+         watches_.HasWork() || index_.HasWork() || host_.OwesNow() || !host_.replies.empty(); ++i) {
+      ASSERT_LT(i, 10'000) << "the node comes to rest";
+      step();  // The clock stands still.
+    }
+    for (std::size_t id = 0; id < watches.size(); ++id) {
+      std::vector<api::Entry> wanted = model_.changes();
+      std::erase_if(wanted, [&](const api::Entry& one) { return !kv::IsIn(watches[id], one.key); });
+      ASSERT_EQ(seen[id], wanted) << "watch " << id << " in round " << round;
+    }
+  }
+}
+
+TEST_F(EngineReadsTest, AWatchThatWaitsAfterTheRestOfARevisionGetsTheNextChange) {
+  Put(1);
+  Ask(1,
+      {.view = api::View::kChanges, .revision = model_.revision() - 1, .place = 1, .wait_ms = 600});
+  Turn();
+  ASSERT_EQ(watches_.size(), 1U);
+  Put(1);
+  Turn();
+  EXPECT_EQ(Take(1).value().entries, std::vector{model_.changes().back()});
+}
+
+TEST_F(EngineReadsTest, ARestoreEndsAWaitingWatchOnlyIfItsClientHasSeenADoubtedRevision) {
+  AppendBlock(VersionRequest(kSecondVersion));
+  Put(2);
+  const auto watch_after = [](Revision revision, std::uint32_t place) {
+    return api::RangeCall{.from = "u",
+                          .view = api::View::kChanges,
+                          .revision = revision,
+                          .place = place,
+                          .wait_ms = 600};
+  };
+  Ask(1, watch_after(2, 0));
+  Ask(2, watch_after(2, 1));
+  Ask(3, watch_after(3, 0));
+  Turn();
+  ASSERT_EQ(watches_.size(), 3U);
+  AppendBlock(SkipRequest(1'000, /*doubted=*/1));
+  Apply({.key = "u", .value = "value"});
+  Turn();
+  EXPECT_EQ(Take(1).value().entries.at(0).revision, 1'001U);
+  EXPECT_EQ(std::get<api::Answer>(host_.replies.at(2)).code, Code::kCompacted);
+  EXPECT_EQ(std::get<api::Answer>(host_.replies.at(3)).code, Code::kCompacted);
+}
+
+TEST_F(EngineReadsTest, WhileTheUndoLogIsOnANativeListChangesNodesWithoutTheIndex) {
+  reads_.ExpectRecentReads();
+  Put(3);
+  Ask(1, {.view = api::View::kAt, .revision = 3, .goes_on = true});
+  Turn();
+  EXPECT_EQ(Take(1).value().entries, std::vector{model_.changes().at(1)});
+  EXPECT_FALSE(host_.index);
+  EXPECT_GT(TurnsFor({.view = api::View::kAt, .revision = 3}), 1) << "a first part needs authors";
+}
+
+TEST_F(EngineReadsTest, ARangeThatIsBeingWrittenIsProvedWithoutTheIndex) {
+  Put(3);
+  EXPECT_EQ(Prove(3).status().code(), Code::kUnavailable);
+  EXPECT_EQ(Prove(4, 3, "k").status().code(), Code::kUnavailable) << "nor is a later part indexed";
+  Put(2);
+  EXPECT_EQ(Prove(5).value().entries.at(0).version, 4U);
+  host_.machine.SetUndoLimit(0);
+  EXPECT_EQ(Prove(6, 5).value().entries.at(0).version, 4U) << "the state is kept for later parts";
+  EXPECT_FALSE(host_.index);
+  EXPECT_EQ(Prove(6, 3).value().entries.at(0).version, 2U) << "a named revision is not declined";
+  EXPECT_TRUE(host_.index);
+}
+
+TEST_F(EngineReadsTest, ALatePartOfAProofNeedsNoIndex) {
+  host_.env.sizes.part.entries = 1;
+  Apply({.key = "a", .value = "value"});
+  Put(1);
+  ASSERT_TRUE(Prove(3).ok());
+  Put(1);
+  host_.now += 30 * kSecond;
+  Turn();
+  EXPECT_EQ(Prove(4, 3, "k").value().entries.at(0).version, 1U);
+  EXPECT_FALSE(host_.index);
+}
+
+}  // namespace
+}  // namespace cairn::engine

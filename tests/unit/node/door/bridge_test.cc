@@ -1,0 +1,436 @@
+#include "node/door/bridge.h"
+
+#include <gtest/gtest.h>
+#include <poll.h>
+
+#include <future>
+#include <list>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "api/ops/call.h"
+#include "api/ops/scan.h"
+#include "api/ops/write.h"
+#include "base/common/limits.h"
+#include "base/keys/login_token.h"
+#include "core/chain/sha256.h"
+#include "node/door/doors.h"
+#include "node/door/task.h"
+#include "tests/unit/node/door/node_loop.h"
+
+namespace cairn::door {
+namespace {
+
+constexpr ops::Terms kPatient{.patience = 60 * kSecond};
+constexpr std::size_t kLargeValue = 100'000;
+
+/// Runs ops on a bridge for the test's thread.
+class Askers {
+ public:
+  struct One {
+    One(Runner* runner, CallerPtr caller) : task(runner, std::move(caller)) {}
+    Status End() { return ended.get_future().get(); }
+    const std::string& Value() {
+      EXPECT_TRUE(End().ok());
+      return std::get<api::Answer>(dynamic_cast<ops::Call&>(*op).reply()).value;
+    }
+
+    std::unique_ptr<ops::Op> op;
+    Task task;
+    std::promise<void> output;
+    std::promise<Status> ended;
+  };
+
+  explicit Askers(Bridge* bridge, Micros rest = 60 * kSecond)
+      : bridge_(bridge), runner_(bridge, rest) {}
+  ~Askers() { bridge_->loop().Stop(); }
+  Askers(const Askers&) = delete;
+  Askers& operator=(const Askers&) = delete;
+
+  /// Returns when what the job has caused is on its way to the node.
+  void Do(const std::function<void()>& job) {
+    bridge_->loop().Call(job);
+    for (int turn = 0; turn < 3; ++turn) {
+      bridge_->loop().Call([] {});
+    }
+  }
+  One& Run(const std::function<std::unique_ptr<ops::Op>(Task&)>& make,
+           const CallerPtr& caller = nullptr) {
+    Do([&] {
+      One& one = all_.emplace_back(&runner_, caller);
+      one.op = make(one.task);
+      one.task.Run(one.op.get(), [&one](Task::Event event) {
+        event == Task::Event::kEnd ? one.ended.set_value(one.op->status()) : one.output.set_value();
+      });
+    });
+    return all_.back();
+  }
+  One& Ask(const api::CallBody& call, const CallerPtr& caller = nullptr,
+           const ops::Terms& terms = kPatient) {
+    return Run([&](Task&) { return std::make_unique<ops::Call>(call, terms); }, caller);
+  }
+  One& Put(const std::string& value, const CallerPtr& caller = nullptr) {
+    return Run(
+        [&](Task& task) {
+          task.session()->Learn(1);
+          return std::make_unique<ops::Write>(
+              task.session(), Request{.op = Op::kPut, .key = "k", .value = value}, kPatient);
+        },
+        caller);
+  }
+  One& Scan() {
+    return Run([](Task&) { return std::make_unique<ops::Scan>(ops::Query{}, kPatient); });
+  }
+  void Cancel(One& one) {
+    Do([&one] {
+      one.task.Stop();
+      one.op.reset();
+    });
+  }
+
+ private:
+  Bridge* bridge_;
+  Runner runner_;
+  std::list<One> all_;
+};
+
+/// What a node's loop does: it waits for the event, and takes a call.
+InboundCall AwaitCall(Door* door) {
+  for (;;) {
+    if (auto call = door->Next()) {
+      return *std::move(call);
+    }
+    pollfd item{door->descriptor(), POLLIN, 0};
+    EXPECT_EQ(::poll(&item, 1, 60'000), 1);
+    door->Look();
+  }
+}
+
+/// A read gets its key as its value, and a range one large entry and a next part.
+void Echo(Door* door, const InboundCall& call) {
+  if (const auto* range = std::get_if<api::RangeCall>(&call.body)) {
+    const std::string key = range->from + "k";
+    door->HandOver(call.address, {.entries = {{.key = key, .value = std::string(kLargeValue, 'v')}},
+                                  .count = 1,
+                                  .next = key + "k",
+                                  .revision = 1});
+  } else {
+    const auto* read = std::get_if<api::Read>(&call.body);
+    door->Reply(call.address, api::Answer{Code::kOk, "", 2, read == nullptr ? "" : read->key});
+  }
+  door->Flush();
+}
+
+/// Returns the number of calls that were served.
+int PayAll(Door* door) {
+  int served = 0;
+  door->Pay(
+      [&](InboundCall& call) {
+        Echo(door, call);
+        return ++served;
+      },
+      [] { return false; });
+  door->Flush();
+  return served;
+}
+
+const Request& WrittenBy(const InboundCall& call) {
+  return std::get<api::Write>(call.body).request;
+}
+
+TEST(BridgeTest, EachTaskGetsItsOwnAnswer) {
+  Bridge bridge({});
+  Askers askers(&bridge);
+  std::vector<Askers::One*> asked;
+  std::vector<InboundCall> calls;
+  for (int i = 0; i < 20; ++i) {
+    asked.push_back(&askers.Ask(api::Read{std::to_string(i)}));
+    calls.push_back(AwaitCall(&bridge));
+  }
+  for (auto call = calls.rbegin(); call != calls.rend(); ++call) {
+    Echo(&bridge, *call);
+  }
+  for (std::size_t i = 0; i < asked.size(); ++i) {
+    EXPECT_EQ(asked[i]->Value(), std::to_string(i));
+  }
+}
+
+TEST(BridgeTest, PostponedCallsAreServedWhileTimeIsLeft) {
+  Bridge bridge({});
+  Askers askers(&bridge);
+  auto& asked = askers.Ask(api::Read{"a"});
+  bridge.Owe(AwaitCall(&bridge));
+  bridge.Pay(nullptr, [] { return true; });
+  EXPECT_TRUE(bridge.OwesNow());
+  EXPECT_EQ(PayAll(&bridge), 1);
+  EXPECT_FALSE(bridge.OwesNow());
+  EXPECT_EQ(asked.Value(), "a");
+}
+
+TEST(BridgeTest, WhoseTokenIsTakenAwayIsNobodyFromThenOn) {
+  Bridge bridge({.has_keys = true});
+  Askers askers(&bridge);
+  const auto ann = std::make_shared<const api::Caller>(
+      api::Caller{.name = "ann", .token = chain::Sha256("ann's")});
+  const auto who_asks = [&](const CallerPtr& caller) {
+    askers.Ask(api::Read{"key"}, caller);
+    return AwaitCall(&bridge).caller;
+  };
+  bridge.SetCallers({{keys::PublicKey{}, ann}}, false);
+  EXPECT_EQ(bridge.WhoHas("ann's"), ann);
+  EXPECT_EQ(bridge.WhoHas("bob's"), nullptr);
+  EXPECT_EQ(who_asks(ann), ann);
+  EXPECT_EQ(who_asks(ThisProgram()), ThisProgram());
+  EXPECT_FALSE(api::CheckPermission(*who_asks(nullptr), api::Read{"key"}).ok());
+  auto& postponed = askers.Ask(api::Read{"key"}, ann);
+  bridge.Owe(AwaitCall(&bridge));
+
+  bridge.SetCallers({}, false);
+  EXPECT_FALSE(api::CheckPermission(*who_asks(ann), api::Read{"key"}).ok());
+  EXPECT_EQ(PayAll(&bridge), 0);
+  EXPECT_EQ(postponed.End().code(), Code::kDenied);
+}
+
+TEST(BridgeTest, ALoginTokenNeedsThePasswordAndEndsWithIt) {
+  Bridge bridge({.has_keys = true});
+  const auto ann = std::make_shared<const api::Caller>(
+      api::Caller{.name = "ann.b", .token = chain::Sha256("secret")});
+  bridge.SetCallers({{keys::PublicKey{}, ann}}, false);
+  const std::string token = keys::MakeLoginToken(ann->name, "secret", ann->token);
+  EXPECT_EQ(token.find("secret"), std::string::npos);
+  EXPECT_EQ(bridge.WhoHasLogin(token), ann);
+  EXPECT_EQ(bridge.WhoHasLogin("secret"), ann);
+  EXPECT_EQ(bridge.WhoHas(token), nullptr) << "a token is no password";
+  for (const std::string& wrong :
+       {keys::MakeLoginToken(ann->name, "guess", ann->token), token + "0", token + "zz",
+        token.substr(1), std::string("ann.b."), std::string("."), ann->token.Hex()}) {
+    EXPECT_EQ(bridge.WhoHasLogin(wrong), nullptr) << wrong;
+  }
+  bridge.SetCallers({}, false);
+  EXPECT_EQ(bridge.WhoHasLogin(token), nullptr);
+}
+
+TEST(BridgeTest, ACertificateOutlastsATokenButNotItsTable) {
+  Bridge bridge({.has_keys = true});
+  Askers askers(&bridge);
+  const auto know = [&bridge](const api::Caller& caller) {
+    bridge.SetCallers({{keys::PublicKey{}, std::make_shared<const api::Caller>(caller)}}, false);
+  };
+  know({.name = "ann", .token = chain::Sha256("ann's")});
+  CallerPtr ann;
+  bridge.loop().Call([&] {
+    ann = bridge.WhoShows({.peer = std::make_shared<net::http::Peer>(net::http::Peer{"ann", 1})})
+              .value();
+  });
+  know({.name = "ann"});
+  askers.Ask(api::Read{"key"}, ann);
+  EXPECT_TRUE(api::CheckPermission(*AwaitCall(&bridge).caller, api::Read{"key"}).ok());
+
+  know({.name = "nobody", .role = api::Role::kAdmin});
+  auto& postponed = askers.Ask(api::Read{"key"}, ann);
+  const InboundCall call = AwaitCall(&bridge);
+  EXPECT_FALSE(api::CheckPermission(*call.caller, api::Read{"key"}).ok());
+  bridge.Owe(call);
+  bridge.Pay(
+      [&](InboundCall& again) {
+        EXPECT_EQ(again.caller, call.caller) << "it does not become the client of that name";
+        bridge.Reply(again.address, api::Answer{Code::kDenied, "no", 0, {}});
+        return std::size_t{0};
+      },
+      [] { return false; });
+  bridge.Flush();
+  EXPECT_EQ(postponed.End().code(), Code::kDenied);
+}
+
+TEST(BridgeTest, AnOpEndsAtItsDeadlineAndTheLateAnswerIsCounted) {
+  Bridge bridge({});
+  Askers askers(&bridge);
+  EXPECT_EQ(askers.Ask(api::Read{"a"}, nullptr, {.patience = 1000}).End().code(),
+            Code::kUnavailable);
+  auto& next = askers.Ask(api::Read{"b"});
+  Echo(&bridge, AwaitCall(&bridge));
+  EXPECT_EQ(next.Value(), "b");
+  EXPECT_EQ(bridge.unsent(), 1U);
+}
+
+TEST(BridgeTest, TheNodeNeverSeesAWriteThatWasCancelledBeforeItsTurn) {
+  Bridge bridge({.awaits_apply = true});
+  Askers askers(&bridge);
+  askers.Cancel(askers.Put("old"));
+  askers.Put("new");
+  const InboundCall call = AwaitCall(&bridge);
+  EXPECT_EQ(WrittenBy(call).value, "new");
+  EXPECT_TRUE(call.awaits_apply);
+}
+
+TEST(BridgeTest, ALaterWriteFencesACancelledOneOfItsAuthor) {
+  Bridge bridge({});
+  Askers askers(&bridge);
+  auto& cancelled = askers.Put("old");
+  const InboundCall old = AwaitCall(&bridge);
+  askers.Cancel(cancelled);
+  askers.Put("new");
+  const InboundCall later = AwaitCall(&bridge);
+  EXPECT_EQ(WrittenBy(later).client, WrittenBy(old).client);
+  EXPECT_GT(WrittenBy(later).first_open, WrittenBy(old).sequence);
+
+  api::Caller bob{.name = "bob"};
+  bob.author.bytes.fill(1);
+  askers.Put("other", std::make_shared<const api::Caller>(bob));
+  EXPECT_NE(WrittenBy(AwaitCall(&bridge)).client, WrittenBy(old).client);
+}
+
+TEST(BridgeTest, MoreWritesThanASessionMayHaveOpenWaitAndSucceed) {
+  Bridge bridge({});
+  Askers askers(&bridge);
+  std::vector<Askers::One*> puts;
+  while (puts.size() < kMaxOpenRequests + 10) {
+    puts.push_back(&askers.Put("v"));
+  }
+  const testing::NodeLoop node(&bridge, [](const InboundCall& call) {
+    EXPECT_LT(WrittenBy(call).sequence - WrittenBy(call).first_open, kMaxOpenRequests);
+    return api::Answer{Code::kOk, "", 2, {}};
+  });
+  for (Askers::One* put : puts) {
+    EXPECT_TRUE(put->End().ok());
+  }
+}
+
+TEST(BridgeTest, WritesBeyondTheBoundWaitInOrderAndReadsPassThem) {
+  Bridge bridge({.most_write_bytes = 10});
+  Askers askers(&bridge);
+  askers.Put("fills the bound");
+  auto& cancelled = askers.Put("cancelled");
+  askers.Put("second");
+  askers.Put("third");
+  askers.Cancel(cancelled);
+  askers.Ask(api::Read{"a"});
+  const InboundCall first = AwaitCall(&bridge);
+  EXPECT_TRUE(std::holds_alternative<api::Read>(AwaitCall(&bridge).body));
+  EXPECT_FALSE(bridge.Next());
+  Echo(&bridge, first);
+  EXPECT_EQ(WrittenBy(AwaitCall(&bridge)).value, "second");
+  EXPECT_EQ(WrittenBy(AwaitCall(&bridge)).value, "third");
+}
+
+TEST(BridgeTest, ReadsWaitWhileRepliesAreNotConsumed) {
+  Bridge bridge({.most_reply_bytes = kLargeValue});
+  Askers askers(&bridge);
+  auto& slow = askers.Scan();
+  Echo(&bridge, AwaitCall(&bridge));
+  slow.output.get_future().wait();
+  EXPECT_FALSE(bridge.Next()) << "the scan rests";
+
+  auto& read = askers.Ask(api::Read{"a"});
+  bridge.Owe(AwaitCall(&bridge));
+  askers.Ask(api::LeaseCall{});
+  bridge.Owe(AwaitCall(&bridge));
+  EXPECT_EQ(PayAll(&bridge), 1) << "only the call with a small reply";
+  EXPECT_FALSE(bridge.OwesNow());
+
+  askers.Do([&] { slow.task.Resume(); });
+  EXPECT_TRUE(std::holds_alternative<api::RangeCall>(AwaitCall(&bridge).body));
+  EXPECT_EQ(PayAll(&bridge), 1);
+  EXPECT_EQ(read.Value(), "a");
+}
+
+TEST(BridgeTest, AConsumerThatHasMadeRoomDoesNotWaitForOthers) {
+  Bridge bridge({.most_reply_bytes = kLargeValue});
+  Askers askers(&bridge);
+  auto& fast = askers.Scan();
+  auto& slow = askers.Scan();
+  for (Askers::One* scan : {&fast, &slow}) {
+    Echo(&bridge, AwaitCall(&bridge));
+    scan->output.get_future().wait();
+  }
+  askers.Do([&] {
+    fast.output = {};
+    fast.task.Resume();
+  });
+  bridge.Owe(AwaitCall(&bridge));
+  ASSERT_TRUE(bridge.crowded());
+  EXPECT_EQ(PayAll(&bridge), 1);
+}
+
+TEST(BridgeTest, AnOpThatKeepsMemoryFromOthersForLongIsEnded) {
+  Bridge bridge({.most_reply_bytes = kLargeValue});
+  Askers askers(&bridge, /*rest=*/1000);
+  auto& slow = askers.Scan();
+  Echo(&bridge, AwaitCall(&bridge));
+  EXPECT_EQ(slow.End().code(), Code::kUnavailable);
+  EXPECT_FALSE(bridge.crowded());
+}
+
+TEST(BridgeTest, AWatchIsHurriedUntilItsReplyWhenItsTaskAsksOrStops) {
+  Bridge bridge({});
+  Askers askers(&bridge);
+  const auto hurried = [&bridge] {
+    std::vector<ReturnAddress> calls;
+    EXPECT_FALSE(bridge.Next());
+    bridge.ListHurried(&calls);
+    std::set<std::uint64_t> ids;
+    for (const ReturnAddress& call : calls) {
+      ids.insert(call.call_id);
+    }
+    return ids;
+  };
+  const api::RangeCall watch{.view = api::View::kChanges, .wait_ms = 60'000};
+  auto& asking = askers.Ask(watch);
+  auto& stopping = askers.Ask(watch);
+  const InboundCall first = AwaitCall(&bridge);
+  const InboundCall second = AwaitCall(&bridge);
+  EXPECT_TRUE(hurried().empty());
+  askers.Do([&] { asking.task.Hurry(); });
+  askers.Cancel(stopping);
+  EXPECT_EQ(hurried(), (std::set{first.address.call_id, second.address.call_id}));
+  Echo(&bridge, first);
+  EXPECT_EQ(hurried(), std::set{second.address.call_id});
+  EXPECT_TRUE(asking.End().ok());
+}
+
+TEST(BridgeTest, ACallbackMayDestroyItsTask) {
+  Bridge bridge({});
+  Runner runner(&bridge);
+  ops::Call call(api::Read{"a"}, kPatient);
+  std::unique_ptr<Task> task;
+  std::promise<NodeFacts> done;
+  bridge.loop().Call([&] {
+    task = std::make_unique<Task>(&runner, nullptr);
+    task->Run(&call, [&](Task::Event /*event*/) {
+      task.reset();
+      done.set_value(bridge.facts());
+    });
+  });
+  const InboundCall inbound = AwaitCall(&bridge);
+  const NodeFacts facts{.term = 3, .leader = 2, .revision = 9};
+  bridge.SetFacts(facts);
+  Echo(&bridge, inbound);
+  EXPECT_EQ(done.get_future().get(), facts);
+  bridge.loop().Stop();
+}
+
+TEST(DoorsTest, AReplyLeavesThroughTheDoorByWhichItsCallCame) {
+  std::vector<std::unique_ptr<Door>> both;
+  std::vector<Bridge*> bridges;
+  for (int i = 0; i < 2; ++i) {
+    auto bridge = std::make_unique<Bridge>(Bridge::Options{});
+    bridges.push_back(bridge.get());
+    both.push_back(std::move(bridge));
+  }
+  Doors all(std::move(both));
+  Askers at_first(bridges[0]);
+  Askers at_second(bridges[1]);
+  auto& first = at_first.Ask(api::Read{"first"});
+  auto& second = at_second.Ask(api::Read{"second"});
+  all.Owe(AwaitCall(&all));
+  all.Owe(AwaitCall(&all));
+  EXPECT_EQ(PayAll(&all), 2);
+  EXPECT_EQ(first.Value(), "first");
+  EXPECT_EQ(second.Value(), "second");
+  EXPECT_FALSE(all.OwesNow());
+}
+
+}  // namespace
+}  // namespace cairn::door

@@ -1,0 +1,118 @@
+#include "node/observe/trace.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "base/system/clock.h"
+#include "tests/unit/base/common/contains.h"
+#include "tests/unit/node/fixture.h"
+
+namespace cairn::node {
+namespace {
+
+using api::TraceEvent;
+using api::TraceVerb;
+using testing::Nodes;
+
+/// A cluster whose node 1 is traced.
+class NodeTraceTest : public ::testing::Test {
+ protected:
+  NodeTraceTest() {
+    nodes_.Start();
+    leader_ = nodes_.AwaitLeader();
+  }
+
+  /// Reads events until there are no more, like a client.
+  std::vector<TraceEvent> Read(NodeId node, api::TraceCall call = {.within = kSecond}) {
+    std::vector<TraceEvent> events;
+    for (std::size_t got = api::kMostTraceEvents; got == api::kMostTraceEvents;) {
+      const api::TracePart part = nodes_[node].trace().Tell(call);
+      events.insert(events.end(), part.events.begin(), part.events.end());
+      got = part.events.size();
+      call.life = life_ = part.life;
+      call.after = last_ = part.last;
+      gap_ = part.gap;
+    }
+    return events;
+  }
+  static std::size_t Place(const std::vector<TraceEvent>& events, TraceVerb verb, Slot slot) {
+    const auto found = std::ranges::find_if(
+        events, [&](const TraceEvent& event) { return event.verb == verb && event.slot >= slot; });
+    return static_cast<std::size_t>(found - events.begin());
+  }
+
+  Nodes nodes_{3};
+  NodeId leader_ = 0;
+  std::uint64_t life_ = 0;
+  std::uint64_t last_ = 0;
+  bool gap_ = false;
+};
+
+TEST_F(NodeTraceTest, AWriteIsProposedSyncedAndDecidedInThisOrder) {
+  (void)Read(leader_);
+  const Slot slot = nodes_.Put(leader_, "key", "value").slot;
+  const std::vector<TraceEvent> events = Read(leader_, {api::kTraceAll, life_, last_, 0});
+  const std::size_t accept = Place(events, TraceVerb::kAccept, slot);
+  const std::size_t synced = Place(events, TraceVerb::kSynced, slot);
+  const std::size_t decided = Place(events, TraceVerb::kDecided, slot);
+  ASSERT_LT(decided, events.size());
+  EXPECT_LT(accept, synced);
+  EXPECT_LT(synced, decided);
+  EXPECT_GE(std::popcount(events[decided].by), 2);
+  EXPECT_TRUE(std::ranges::is_sorted(events, {}, &TraceEvent::time));
+}
+
+TEST_F(NodeTraceTest, AClientIsToldOverTheWireWhatIsNewAndOfItsKindOnly) {
+  const auto first =
+      std::get<api::TracePart>(nodes_.Call(leader_, api::TraceCall{api::kTraceDisk, 0, 0, 0}));
+  EXPECT_TRUE(first.events.empty());
+  (void)nodes_.Put(leader_, "key", "value");
+  const auto next = std::get<api::TracePart>(
+      nodes_.Call(leader_, api::TraceCall{api::kTraceDisk, first.life, first.last, 0}));
+  ASSERT_FALSE(next.events.empty());
+  for (const TraceEvent& event : next.events) {
+    EXPECT_EQ(event.verb, TraceVerb::kSynced);
+  }
+}
+
+TEST_F(NodeTraceTest, AFloodIsCountedAndTheCountIsToldWhenTheSecondIsOver) {
+  Trace& trace = nodes_[1].trace();
+  (void)Read(1);
+  const std::vector<replica::Outbound> probes(3000, {2, paxos::Probe{{1, 1, 1}, 1}});
+  trace.Sends(probes);
+  const auto flood = Read(1, {api::kTracePeers, life_, last_, 0});
+  EXPECT_GT(flood.size(), 900U);
+  EXPECT_LE(flood.size(), 1000U);
+  EXPECT_NE(flood.back().verb, TraceVerb::kMorePeers);
+  trace.Turned(system::MonotonicNow() + kSecond);
+  const auto more = Read(1, {api::kTracePeers, life_, last_, 0});
+  ASSERT_EQ(more.size(), 1U);
+  EXPECT_EQ(more[0].verb, TraceVerb::kMorePeers);
+  EXPECT_GE(more[0].count, 2000U);
+}
+
+TEST_F(NodeTraceTest, WhoStoppedAskingLearnsThatSomethingIsMissing) {
+  (void)Read(1);
+  EXPECT_FALSE(gap_);
+  nodes_[1].trace().Turned(~Micros{0} / 2);  // the trace no longer has a reader
+  (void)Read(1, {api::kTraceAll, life_, last_, 0});
+  EXPECT_TRUE(gap_);
+}
+
+TEST_F(NodeTraceTest, TheConsoleGetsEachEventOnce) {
+  Trace& trace = nodes_[leader_].trace();
+  EXPECT_TRUE(trace.TakeForConsole().empty());
+  trace.ShowAtConsole(api::kTraceDisk);
+  (void)nodes_.Put(leader_, "key", "value");
+  const std::vector<TraceEvent> events = trace.TakeForConsole();
+  ASSERT_FALSE(events.empty());
+  EXPECT_TRUE(Contains(api::Describe(events[0]), "synced in ")) << api::Describe(events[0]);
+  EXPECT_TRUE(trace.TakeForConsole().empty());
+  trace.ShowAtConsole(0);
+  (void)nodes_.Put(leader_, "key", "value");
+  EXPECT_TRUE(trace.TakeForConsole().empty());
+}
+
+}  // namespace
+}  // namespace cairn::node
