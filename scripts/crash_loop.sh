@@ -14,7 +14,7 @@ set -euo pipefail
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-driver=$cairn_root/tests/process/crash_loop.py
+driver=$cairn_root/tests/recovery/crash_loop.py
 # Report wrong arguments before anything is built.
 if [[ " $* " == *" --help "* || " $* " == *" -h "* || ! ${1:-} =~ ^[1-9][0-9]*$ ]]; then
   exec python3 -B "$driver" "$@"

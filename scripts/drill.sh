@@ -8,7 +8,7 @@ set -euo pipefail
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-driver=$cairn_root/tests/process/drill.py
+driver=$cairn_root/tests/recovery/drill.py
 # Report wrong arguments before anything is built.
 if (($# != 1)) || [[ $1 == -* ]]; then
   exec python3 -B "$driver" "$@"

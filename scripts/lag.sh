@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the tests of real processes N times while the nodes stall at random moments
-# (tests/process/lag.cc). A test that fails here relies on a node being quick, and will fail on a busy
+# (tests/harness/lag.cc). A test that fails here relies on a node being quick, and will fail on a busy
 # machine one day. NAME is a regular expression that selects tests.
 #
 #   scripts/lag.sh N [NAME]

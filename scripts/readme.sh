@@ -9,5 +9,5 @@ cd "$cairn_root"
 scripts/build.sh
 build_quietly cairn-slow-clock
 ensure_packages python3-pytest etcd-client
-cd tests/process
-exec python3 -B -m unittest -v first_screen_test readme_test manual_test upkeep_pages_test
+cd tests
+exec python3 -B -m unittest -v process.{first_screen,readme,manual,upkeep_pages}_test

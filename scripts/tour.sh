@@ -11,4 +11,4 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 cd "$cairn_root"
 ensure_packages "${build_packages[@]}" tmux util-linux
 build_quietly cairn
-CAIRN_PROGRAM=$cairn_root/build/cairn exec python3 -B "$cairn_root/tests/process/tour.py"
+CAIRN_PROGRAM=$cairn_root/build/cairn exec python3 -B "$cairn_root/tests/recovery/tour.py"

@@ -81,7 +81,7 @@ set_target_properties(cairn_simulator cairn_sim_test PROPERTIES
                       UNITY_BUILD_BATCH_SIZE ${large_unit_size})
 
 # A library that makes system calls fail. It is linked into the tests of a node's start, and
-# preloaded into a node by process/refusals.py.
+# preloaded into a node by harness/refusals.py.
 add_library(cairn-refuse SHARED refusals/names.cc refusals/refuse.cc)
 target_include_directories(cairn-refuse PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(cairn-refuse PRIVATE ${CMAKE_DL_LIBS})
@@ -117,9 +117,9 @@ endif()
 set_target_properties(cairn-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 # The clients and the checker of scripts/crash_loop.sh: build/cairn-crash.
-cairn_test(crash cairn_client)
+cairn_test(recovery/crash cairn_client)
 target_sources(cairn_crash_test PRIVATE sim/history.cc)
-file(GLOB crash_sources CONFIGURE_DEPENDS crash/*.cc)
+file(GLOB crash_sources CONFIGURE_DEPENDS recovery/crash/*.cc)
 list(FILTER crash_sources EXCLUDE REGEX "_test\\.cc$")
 add_executable(cairn-crash ${crash_sources} sim/history.cc)
 target_include_directories(cairn-crash PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
@@ -168,22 +168,22 @@ add_custom_target(unit_tests)
 add_dependencies(unit_tests ${unit_binaries})
 
 # A library that is preloaded into a node, so that a kill can act as a power loss
-# (process/power_loss.py).
-add_library(cairn-power-loss SHARED crash/power_loss/power_loss.cc)
+# (harness/power_loss.py).
+add_library(cairn-power-loss SHARED harness/power_loss.cc)
 target_link_libraries(cairn-power-loss PRIVATE ${CMAKE_DL_LIBS})
 set_target_properties(cairn-power-loss PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 # A library that is preloaded into nodes to stall them: scripts/lag.sh.
-add_library(cairn-lag SHARED EXCLUDE_FROM_ALL process/lag.cc)
+add_library(cairn-lag SHARED EXCLUDE_FROM_ALL harness/lag.cc)
 target_link_libraries(cairn-lag PRIVATE ${CMAKE_DL_LIBS})
 set_target_properties(cairn-lag PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
-# A library that is preloaded into nodes to lengthen their timeouts: slow_clock in process/cluster.py.
-add_library(cairn-slow-clock SHARED process/slow_clock.cc)
+# A library that is preloaded into nodes to lengthen their timeouts: slow_clock in harness/cluster.py.
+add_library(cairn-slow-clock SHARED harness/slow_clock.cc)
 set_target_properties(cairn-slow-clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 # A library that is preloaded into nodes to hold their flushes: process/backpressure_test.py.
-add_library(cairn-hold-tables SHARED process/hold_tables.cc)
+add_library(cairn-hold-tables SHARED harness/hold_tables.cc)
 set_target_properties(cairn-hold-tables PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 # The tools and libraries that process tests use.

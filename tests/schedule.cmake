@@ -103,8 +103,8 @@ foreach(file ${process_tests})
   file(STRINGS ${file} classes REGEX "^class [A-Za-z][A-Za-z0-9]*\\(")
   list(TRANSFORM classes REPLACE "^class ([A-Za-z0-9]+).*" "\\1")
   foreach(class ${classes})
-    set(job COMMAND ${python} -m unittest -v ${module}.${class}
-        PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/process
+    set(job COMMAND ${python} -m unittest -v process.${module}.${class}
+        PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
                    ENVIRONMENT CAIRN_PROGRAM=$<TARGET_FILE:cairn>)
     if(class MATCHES "Soak$")
       schedule(soak.${class} soak ${job} TIMEOUT 3600)

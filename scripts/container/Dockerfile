@@ -16,10 +16,9 @@ RUN apt-get update \
  && useradd --uid 10001 --home-dir /data --no-create-home cairn \
  && install -d -o cairn -g cairn /data /setup/node1 /setup/node2 /setup/node3
 # The guided tour, and the modules that it imports.
-COPY tests/process/tour.py tests/process/tour_guide.py tests/process/cluster.py \
-     tests/process/interrupts.py tests/process/ports.py tests/process/preload.py \
-     tests/process/stalls.py tests/process/threads.py /opt/tour/
-RUN printf '#!/bin/sh\nCAIRN_PROGRAM=/usr/bin/cairn exec python3 -B /opt/tour/tour.py\n' >/usr/local/bin/cairn-tour \
+COPY tests/recovery/tour.py tests/recovery/tour_guide.py /opt/tour/recovery/
+COPY tests/harness/*.py /opt/tour/harness/
+RUN printf '#!/bin/sh\nCAIRN_PROGRAM=/usr/bin/cairn exec python3 -B /opt/tour/recovery/tour.py\n' >/usr/local/bin/cairn-tour \
  && chmod -R a+rx /opt/tour /usr/local/bin/cairn-tour
 USER 10001:10001
 ENV HOME=/data LANG=C.UTF-8

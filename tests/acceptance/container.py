@@ -27,11 +27,11 @@ import urllib.request
 import yaml
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[0] = str(ROOT / "tests" / "process")
+sys.path[0] = str(ROOT / "tests")
 
-from cluster import PATIENCE, wait_until  # noqa: E402
-from readme_test import EXERCISES, steps_of, words_alone  # noqa: E402
-from tour_test import Terminal  # noqa: E402
+from harness.cluster import PATIENCE, wait_until  # noqa: E402
+from process.readme_test import EXERCISES, steps_of, words_alone  # noqa: E402
+from process.tour_test import Terminal  # noqa: E402
 
 WORK = ROOT / "build" / "container"
 FILES = ROOT / "scripts" / "container"

@@ -28,9 +28,9 @@ import tempfile
 import time
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "process"), str(TESTS / "bench" / "peers"), str(TESTS / "acceptance" / "etcd")]
+sys.path += [str(TESTS), str(TESTS / "bench" / "peers"), str(TESTS / "acceptance" / "etcd")]
 
-from cluster import PROGRAM, Cluster, die_with_the_tests  # noqa: E402
+from harness.cluster import PROGRAM, Cluster, die_with_the_tests  # noqa: E402
 from etcd_system import Etcd  # noqa: E402
 from random_requests import LEASE_SECONDS, Requests  # noqa: E402
 

@@ -11,9 +11,9 @@ import sys
 import tempfile
 
 # In the place of this folder, whose files have the names of packages.
-sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1] / "process")
+sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
 
-from cluster import Cluster  # noqa: E402
+from harness.cluster import Cluster  # noqa: E402
 
 TESTS = pathlib.Path("/usr/lib/python3/dist-packages/etcd3gw/tests/test_etcd3gw.py")
 COUNT = 22

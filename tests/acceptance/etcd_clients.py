@@ -12,9 +12,9 @@ import sys
 import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "process"), str(HERE.parent / "bench" / "peers")]
+sys.path[:0] = [str(HERE.parent), str(HERE.parent / "bench" / "peers")]
 
-from cluster import Cluster  # noqa: E402
+from harness.cluster import Cluster  # noqa: E402
 from etcd_system import Etcd  # noqa: E402
 
 NPM_PACKAGE = "etcd3@1.1.2"

@@ -16,10 +16,10 @@ import tempfile
 import time
 import urllib.request
 
-PROCESS_TESTS = pathlib.Path(__file__).resolve().parents[1] / "process"
-sys.path.insert(0, str(PROCESS_TESTS))
+TESTS = pathlib.Path(__file__).resolve().parents[1]
+sys.path.insert(0, str(TESTS))
 
-from cluster import PROGRAM, die_with_the_tests  # noqa: E402
+from harness.cluster import PROGRAM, die_with_the_tests  # noqa: E402
 
 GOPATH = pathlib.Path("/usr/share/gocode")
 ETCD = GOPATH / "src/go.etcd.io/etcd"

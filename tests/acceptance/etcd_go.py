@@ -14,9 +14,9 @@ import sys
 import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "process"))
+sys.path.insert(0, str(HERE.parent))
 
-from cluster import Cluster  # noqa: E402
+from harness.cluster import Cluster  # noqa: E402
 
 SCENARIOS = ("progress", "large", "unread", "connections", "goaway")
 MOST_MEBIBYTES = 512

@@ -18,11 +18,11 @@ import sys
 import tempfile
 
 # In the place of this folder, whose files have the names of packages.
-sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1] / "process")
+sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
 
-from cluster import Cluster, die_with_the_tests, wait_until  # noqa: E402
-from etcd_state import EVERYTHING, ask, encoded, etcdctl, fill, post, put, state_of  # noqa: E402
-from ports import Ports  # noqa: E402
+from harness.cluster import Cluster, die_with_the_tests, wait_until  # noqa: E402
+from harness.etcd_state import EVERYTHING, ask, encoded, etcdctl, fill, post, put, state_of  # noqa: E402
+from harness.ports import Ports  # noqa: E402
 
 
 class Etcd:

@@ -15,7 +15,7 @@ import traceback
 
 HERE = pathlib.Path(__file__).resolve().parent
 # In the place of this folder, whose files have the names of packages.
-sys.path[:1] = [str(HERE / "kube"), str(HERE.parent / "process")]
+sys.path[:1] = [str(HERE / "kube"), str(HERE.parent)]
 
 import programs  # noqa: E402
 from stories import STORIES, Stage  # noqa: E402

@@ -13,9 +13,9 @@ import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # In the place of this folder, whose files have the names of packages.
-sys.path[0] = str(ROOT / "tests" / "process")
+sys.path[0] = str(ROOT / "tests")
 
-from cluster import PROGRAM, Cluster, clean_environment  # noqa: E402
+from harness.cluster import PROGRAM, Cluster, clean_environment  # noqa: E402
 
 GOPATH = pathlib.Path("/usr/share/gocode")
 PRINTS = re.compile(r"(?m)^.*(?:print|Println|std::cout <<|client->Range).*[;)] +(?:#|//) (.+)$")

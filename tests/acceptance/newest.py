@@ -20,9 +20,9 @@ import sys
 from lib.data_move import move_data
 from lib.roots import REPOSITORY, Failure, attempt, run
 
-sys.path.append(str(REPOSITORY / "tests" / "process"))
+sys.path.append(str(REPOSITORY / "tests"))
 
-from ports import Ports  # noqa: E402
+from harness.ports import Ports  # noqa: E402
 
 FOLDER = REPOSITORY / "build/newest"
 PREFIX = FOLDER / "env"
@@ -89,7 +89,8 @@ def demo():
 
 
 def process_tests():
-    run_in_clone(sys.executable, "-B", "-m", "unittest", *PROCESS_TESTS, folder="tests/process")
+    run_in_clone(sys.executable, "-B", "-m", "unittest",
+                 *(f"process.{name}" for name in PROCESS_TESTS), folder="tests")
 
 
 def main():

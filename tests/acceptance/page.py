@@ -18,12 +18,12 @@ import time
 import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE / "browser"), str(HERE.parent / "process")]
+sys.path[:0] = [str(HERE / "browser"), str(HERE.parent)]
 
-from cluster import (  # noqa: E402
+from harness.cluster import (  # noqa: E402
     PROGRAM, clean_environment, die_with_the_tests, run_cairn, wait_until)
 from page_token import PageOfAClusterWithKeys  # noqa: E402, F401
-from ports import Ports  # noqa: E402
+from harness.ports import Ports  # noqa: E402
 from webdriver import Browser  # noqa: E402
 
 SIZES = {"wide": (1280, 800), "phone": (390, 844)}

@@ -20,12 +20,12 @@ import unittest
 import urllib.request
 
 # In the place of this folder, whose files have the names of packages.
-sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1] / "process")
+sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
 
 import psycopg2  # noqa: E402  Patroni needs it, too.
 
-from cluster import Cluster, die_with_the_tests, wait_until  # noqa: E402
-from ports import Ports  # noqa: E402
+from harness.cluster import Cluster, die_with_the_tests, wait_until  # noqa: E402
+from harness.ports import Ports  # noqa: E402
 
 TOOLS = pathlib.Path(__file__).resolve().parents[2] / "build" / "tools"
 NOBODY = pwd.getpwnam("nobody")

@@ -21,9 +21,9 @@ from lib.data_move import move_data
 from lib.getting_started import type_getting_started
 from lib.roots import REPOSITORY, Failure, Root, attempt, parse_with_root_options, run, run_isolated
 
-sys.path.append(str(REPOSITORY / "tests" / "process"))
+sys.path.append(str(REPOSITORY / "tests"))
 
-from cluster import PROGRAM  # noqa: E402
+from harness.cluster import PROGRAM  # noqa: E402
 
 STEPS = ("demo", "test", "install", "data")
 CLONE = "/home/student/my projects/cairn"

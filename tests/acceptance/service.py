@@ -16,9 +16,9 @@ import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
 # In the place of this folder, whose files have the names of packages.
-sys.path[0] = str(HERE.parent / "process")
+sys.path[0] = str(HERE.parent)
 
-from cluster import PROGRAM  # noqa: E402
+from harness.cluster import PROGRAM  # noqa: E402
 
 UNITS = HERE.parents[1] / "data" / "systemd"
 BACKUP_SCRIPT = HERE.parents[1] / "scripts" / "cairn-backup.sh"

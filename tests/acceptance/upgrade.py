@@ -23,10 +23,10 @@ import sys
 import traceback
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "process"), str(HERE / "releases")]
+sys.path[:0] = [str(HERE.parent), str(HERE / "releases")]
 
-from case import steady_leader  # noqa: E402
-from cluster import PROGRAM  # noqa: E402
+from harness.case import steady_leader  # noqa: E402
+from harness.cluster import PROGRAM  # noqa: E402
 from history import program_of  # noqa: E402
 from mixed_cluster import MixedCluster  # noqa: E402
 from old_client import ClientOfRelease04, OldClient  # noqa: E402

@@ -12,16 +12,16 @@ import tempfile
 import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE / "browser"), str(HERE.parent / "process"), str(HERE.parent / "proofs")]
+sys.path[:0] = [str(HERE / "browser"), str(HERE.parent), str(HERE.parent / "proofs")]
 
 import attacks  # noqa: E402
 import audits  # noqa: E402
 import statements  # noqa: E402
-from audits_test import run_story  # noqa: E402
-from case import ProcessTest  # noqa: E402
+from process.audits_test import run_story  # noqa: E402
+from harness.case import ProcessTest  # noqa: E402
 from chain import Chain  # noqa: E402
-from cluster import PROGRAM, wait_until  # noqa: E402
-from ports import Ports  # noqa: E402
+from harness.cluster import PROGRAM, wait_until  # noqa: E402
+from harness.ports import Ports  # noqa: E402
 from webdriver import Browser  # noqa: E402
 
 MARKUP = "<img src=x onerror=alert(1)>"

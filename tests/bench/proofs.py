@@ -11,9 +11,9 @@ import subprocess
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "process"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
-from cluster import PROGRAM, Cluster, clean_environment  # noqa: E402
+from harness.cluster import PROGRAM, Cluster, clean_environment  # noqa: E402
 
 SIZE = 5
 BLOCKS = 1_000_000

@@ -7,9 +7,9 @@ import socket
 import tempfile
 import unittest
 
-from case import ProcessTest
-from health_test import ask
-from small_disk import Forbidden, enter_namespace
+from harness.case import ProcessTest
+from process.health_test import ask
+from harness.small_disk import Forbidden, enter_namespace
 
 HOSTS = "127.0.0.1 localhost both\n::1 six both\n127.0.1.1 db1\n"
 MS_BIND = 4096

@@ -12,11 +12,11 @@ import tempfile
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "proofs"))
 
 import audits  # noqa: E402
-from case import ProcessTest  # noqa: E402
-from cluster import PATIENCE, PROGRAM, clean_environment, run_cairn  # noqa: E402
-from manual_test import page, section  # noqa: E402
-from tools import require  # noqa: E402
-from verifiers import ROOT, python_results, python_verifier  # noqa: E402
+from harness.case import ProcessTest  # noqa: E402
+from harness.cluster import PATIENCE, PROGRAM, clean_environment, run_cairn  # noqa: E402
+from process.manual_test import page, section  # noqa: E402
+from harness.tools import require  # noqa: E402
+from harness.verifiers import ROOT, python_results, python_verifier  # noqa: E402
 
 
 class AuditorsDemands(ProcessTest):

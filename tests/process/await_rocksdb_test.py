@@ -1,7 +1,7 @@
 """Node.await_rocksdb waits for the background work of a running node."""
 
-from case import ProcessTest, at_cluster_version
-from tools import require_permitted
+from harness.case import ProcessTest, at_cluster_version
+from harness.tools import require_permitted
 
 
 class AwaitRocksDb(ProcessTest):

@@ -3,7 +3,7 @@
 import contextlib
 import pathlib
 
-from case import ProcessTest
+from harness.case import ProcessTest
 
 
 class BackgroundThreads(ProcessTest):

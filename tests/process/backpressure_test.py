@@ -4,10 +4,10 @@ import itertools
 import pathlib
 import random
 
-from case import ProcessTest
-from cluster import PROGRAM
-from preload import preloading
-from space_test import metric
+from harness.case import ProcessTest
+from harness.cluster import PROGRAM
+from harness.preload import preloading
+from process.space_test import metric
 
 VALUE = random.randbytes(1_000_000)
 

@@ -10,9 +10,9 @@ import subprocess
 import tarfile
 import zipfile
 
-import refusals
-from case import ProcessTest
-from cluster import PATIENCE, PROGRAM, clean_environment
+from harness import refusals
+from harness.case import ProcessTest
+from harness.cluster import PATIENCE, PROGRAM, clean_environment
 
 SAMPLES = pathlib.Path(__file__).parent / "backups"
 EXPORT = b'{"cairn":1,"revision":1}\n{"end":0}\n'

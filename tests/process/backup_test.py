@@ -11,10 +11,10 @@ import subprocess
 import tempfile
 import urllib.request
 
-import power_loss
-import refusals
-from case import ProcessTest, SharedClusterTest, report_of, steady_leader
-from cluster import PATIENCE, PROGRAM, clean_environment, run_cairn, wait_until
+from harness import power_loss
+from harness import refusals
+from harness.case import ProcessTest, SharedClusterTest, report_of, steady_leader
+from harness.cluster import PATIENCE, PROGRAM, clean_environment, run_cairn, wait_until
 
 
 def backup(cluster, *words):

@@ -7,10 +7,10 @@ import re
 import shlex
 import shutil
 
-from case import ProcessTest
-from cluster import PATIENCE, PROGRAM, UNPRIVILEGED, clean_environment, run_cairn
-from manual_test import ROOT, page
-from upkeep_pages_test import commands_in
+from harness.case import ProcessTest
+from harness.cluster import PATIENCE, PROGRAM, UNPRIVILEGED, clean_environment, run_cairn
+from process.manual_test import ROOT, page
+from process.upkeep_pages_test import commands_in
 
 UNIT = ROOT / "data/systemd/cairn-backup.service"
 

@@ -6,10 +6,10 @@ import signal
 import subprocess
 import unittest
 
-from case import ProcessTest
-from cluster import PROGRAM, clean_environment, die_with_the_tests, wait_until
-from preload import preloading
-from refusals import LIBRARY
+from harness.case import ProcessTest
+from harness.cluster import PROGRAM, clean_environment, die_with_the_tests, wait_until
+from harness.preload import preloading
+from harness.refusals import LIBRARY
 
 # Resolves the names in the domain .test (tests/refusals/names.cc).
 MOCK_NAMES = preloading(LIBRARY)

@@ -6,10 +6,10 @@ import shutil
 import urllib.error
 import urllib.request
 
-from case import ProcessTest, SharedClusterTest, report_of
-from cluster import wait_until
-from pruned import TILE, Past
-from rot import flip, flip_in_value
+from harness.case import ProcessTest, SharedClusterTest, report_of
+from harness.cluster import wait_until
+from harness.pruned import TILE, Past
+from harness.rot import flip, flip_in_value
 
 VOTERS = ("leader", "follower")
 

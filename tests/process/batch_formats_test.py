@@ -2,8 +2,8 @@
 
 import json
 
-from case import ProcessTest
-from etcd_port import EtcdPort, b64
+from harness.case import ProcessTest
+from harness.etcd_port import EtcdPort, b64
 
 KEYS = {"app/city": "New York", "app/color": "green", "app/empty": ""}
 REVISIONS = {"create_revision": 3, "mod_revision": 3, "version": 1}

@@ -17,7 +17,7 @@ import bench  # noqa: E402
 import disk_report  # noqa: E402
 import goals  # noqa: E402
 import plot  # noqa: E402
-from cluster import PROGRAM  # noqa: E402
+from harness.cluster import PROGRAM  # noqa: E402
 from results import Results  # noqa: E402
 from system import BenchError, Running  # noqa: E402
 

@@ -1,7 +1,7 @@
 """Every node killed at the same instant, under load: no flag, no help, nothing lost."""
 
-from case import ProcessTest
-from load import Shell, Writer, operation_of, slots_of, unique_puts
+from harness.case import ProcessTest
+from harness.load import Shell, Writer, operation_of, slots_of, unique_puts
 
 
 class Blackout(ProcessTest):

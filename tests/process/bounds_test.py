@@ -8,9 +8,9 @@ import resource
 import socket
 import struct
 
-from case import ProcessTest
-from cluster import PATIENCE, wait_until
-from tokens_test import WithTokens, encoded
+from harness.case import ProcessTest
+from harness.cluster import PATIENCE, wait_until
+from process.tokens_test import WithTokens, encoded
 
 MIB = 1 << 20
 

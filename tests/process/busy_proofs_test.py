@@ -4,10 +4,10 @@ import contextlib
 import http.client
 import itertools
 
-from case import ProcessTest
-from cluster import PATIENCE
-from load import Writer
-from statements_test import WithProofs
+from harness.case import ProcessTest
+from harness.cluster import PATIENCE
+from harness.load import Writer
+from process.statements_test import WithProofs
 
 KEYS = [f"k{number:03}" for number in range(200)]
 VALUE = "v" * 10_000  # The range then exceeds the 1.5 MiB of one part.

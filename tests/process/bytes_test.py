@@ -3,8 +3,8 @@
 import base64
 import json
 
-from case import SharedClusterTest
-from load import Shell
+from harness.case import SharedClusterTest
+from harness.load import Shell
 
 MAX_KEY = 4096
 MAX_VALUE = (1536 + 16) * 1024

@@ -11,9 +11,9 @@ import socket
 import ssl
 import subprocess
 
-from case import ProcessTest
-from cluster import PATIENCE, die_with_the_tests, wait_until
-from tools import require
+from harness.case import ProcessTest
+from harness.cluster import PATIENCE, die_with_the_tests, wait_until
+from harness.tools import require
 
 NEW_KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
 # Only `openssl ca` takes any times.

@@ -4,11 +4,11 @@ import pathlib
 import re
 import shutil
 
-from case import ProcessTest
-from cluster import wait_until
-from statements_test import WithProofs
-from tokens_test import WithTokens
-from verifiers import ROOT, exit_code, judge
+from harness.case import ProcessTest
+from harness.cluster import wait_until
+from process.statements_test import WithProofs
+from process.tokens_test import WithTokens
+from harness.verifiers import ROOT, exit_code, judge
 
 
 def events_of(changes):

@@ -8,8 +8,8 @@ import signal
 import subprocess
 import tempfile
 
-from case import ProcessTest, SharedClusterTest
-from cluster import PROGRAM, clean_environment, run_cairn, wait_until
+from harness.case import ProcessTest, SharedClusterTest
+from harness.cluster import PROGRAM, clean_environment, run_cairn, wait_until
 
 
 class ClientEdges(SharedClusterTest):

@@ -6,8 +6,8 @@ import time
 import unittest
 import urllib.request
 
-from case import ProcessTest, report_of
-from cluster import PATIENCE, run_cairn, wait_until
+from harness.case import ProcessTest, report_of
+from harness.cluster import PATIENCE, run_cairn, wait_until
 
 SAMPLES = pathlib.Path(__file__).parent / "operations"
 DAY = 86_400

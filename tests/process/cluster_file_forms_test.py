@@ -2,7 +2,7 @@
 
 import re
 
-from case import ProcessTest
+from harness.case import ProcessTest
 
 
 class ClusterFileForms(ProcessTest):

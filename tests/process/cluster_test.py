@@ -4,8 +4,8 @@ import re
 import subprocess
 from unittest import mock
 
-from case import ProcessTest
-from cluster import PATIENCE, Done, NotServed, wait_until
+from harness.case import ProcessTest
+from harness.cluster import PATIENCE, Done, NotServed, wait_until
 
 
 def ended(code, words=("get", "k")):

@@ -1,9 +1,9 @@
 """RocksDB's compactions: they wait for free space, and reads of deleted keys start them."""
 
-from case import ProcessTest
-from cluster import wait_until
-from small_disk import MIB, RESERVE, Forbidden, SmallDisk
-from space_test import TIMEOUT, Writes, metric, space_of
+from harness.case import ProcessTest
+from harness.cluster import wait_until
+from harness.small_disk import MIB, RESERVE, Forbidden, SmallDisk
+from process.space_test import TIMEOUT, Writes, metric, space_of
 
 
 class Compactions(Writes, ProcessTest):

@@ -3,9 +3,9 @@
 import re
 import subprocess
 
-from case import ProcessTest, SharedClusterTest, report_of
-from cluster import wait_until
-from load import Shell
+from harness.case import ProcessTest, SharedClusterTest, report_of
+from harness.cluster import wait_until
+from harness.load import Shell
 
 
 class Console(SharedClusterTest):

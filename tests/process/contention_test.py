@@ -3,9 +3,9 @@
 import os
 import subprocess
 
-from case import ProcessTest
-from cluster import die_with_the_tests
-from load import Shell, unique_puts
+from harness.case import ProcessTest
+from harness.cluster import die_with_the_tests
+from harness.load import Shell, unique_puts
 
 
 class Contention(ProcessTest):

@@ -6,8 +6,8 @@ import re
 import urllib.error
 import urllib.request
 
-from case import ProcessTest
-from cluster import PATIENCE, clean_environment, run_cairn
+from harness.case import ProcessTest
+from harness.cluster import PATIENCE, clean_environment, run_cairn
 
 SNAPSHOT = pathlib.Path(__file__).parent / "snapshots" / "etcd-3.5.snapshot.xz"
 

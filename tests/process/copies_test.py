@@ -5,11 +5,11 @@ processes that call themselves the same node. The originals must not suffer, wha
 import re
 import shutil
 
-from case import ProcessTest
-from cluster import wait_until
-from copy_stage import Stage
-from ports import Ports
-from readmission_test import incarnation
+from harness.case import ProcessTest
+from harness.cluster import wait_until
+from harness.copy_stage import Stage
+from harness.ports import Ports
+from process.readmission_test import incarnation
 
 WRITES = 10
 

@@ -11,11 +11,11 @@ import sys
 import tempfile
 import unittest
 
-from cluster import PROGRAM, wait_until
-from crash_load import CRASH_PROGRAM, judge
-from power_loss import LIBRARY
+from harness.cluster import PROGRAM, wait_until
+from recovery.crash_load import CRASH_PROGRAM, judge
+from harness.power_loss import LIBRARY
 
-DRIVER = [sys.executable, "-B", "crash_loop.py"]
+DRIVER = [sys.executable, "-B", "recovery/crash_loop.py"]
 
 
 def processes_of(directory):

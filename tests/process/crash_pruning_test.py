@@ -3,9 +3,9 @@
 import shutil
 from unittest import mock
 
-from case import ProcessTest
-from cluster import wait_until
-from crash_pruning import Compactor, bases
+from harness.case import ProcessTest
+from harness.cluster import wait_until
+from recovery.crash_pruning import Compactor, bases
 
 
 class CopyOfChain(ProcessTest):

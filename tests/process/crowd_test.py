@@ -5,9 +5,9 @@ import random
 import resource
 import socket
 
-from case import SharedClusterTest
-from cluster import wait_until
-from load import Shell, Writer, unique_puts
+from harness.case import SharedClusterTest
+from harness.cluster import wait_until
+from harness.load import Shell, Writer, unique_puts
 
 KEYS = 20_000
 PIPES = 8

@@ -9,9 +9,9 @@ import tempfile
 import unittest
 import urllib.request
 
-from cluster import (
+from harness.cluster import (
     COMMAND_TIMEOUT, PATIENCE, PROGRAM, clean_environment, die_with_the_tests, wait_until)
-from ports import Ports
+from harness.ports import Ports
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PORT = re.compile(r"(?<=_port = )\d+")

@@ -11,10 +11,10 @@ import tempfile
 import urllib.error
 import urllib.request
 
-from case import ProcessTest
-from cluster import PATIENCE, PROGRAM, clean_environment, die_with_the_tests, run_cairn, wait_until
-from ports import Ports
-from tools import require
+from harness.case import ProcessTest
+from harness.cluster import PATIENCE, PROGRAM, clean_environment, die_with_the_tests, run_cairn, wait_until
+from harness.ports import Ports
+from harness.tools import require
 
 MARK = "# Written by `cairn dev`.\n"
 

@@ -9,7 +9,8 @@ import unittest
 
 def play(name):
     return subprocess.run(
-        [sys.executable, "-B", "drill.py", name], capture_output=True, text=True, check=False
+        [sys.executable, "-B", "recovery/drill.py", name], capture_output=True, text=True,
+        check=False
     )
 
 

@@ -2,9 +2,9 @@
 
 import shutil
 
-from case import ProcessTest, report_of
-from cluster import clean_environment, run_cairn, wait_until
-from load import Shell
+from harness.case import ProcessTest, report_of
+from harness.cluster import clean_environment, run_cairn, wait_until
+from harness.load import Shell
 
 # Blocks of a tile of the history, and its bytes.
 TILE = 256

@@ -4,9 +4,9 @@ import re
 import time
 import unittest
 
-import trace
-from case import ProcessTest
-from load import Shell, Writer, unique_puts
+from harness import trace
+from harness.case import ProcessTest
+from harness.load import Shell, Writer, unique_puts
 
 MICROSECONDS = 1_000_000
 

@@ -11,10 +11,10 @@ import subprocess
 import tempfile
 import unittest
 
-import refusals
-from case import ProcessTest
-from cluster import PROGRAM, clean_environment, run_cairn, wait_until
-from small_disk import MIB, Forbidden, SmallDisk, enter_namespace
+from harness import refusals
+from harness.case import ProcessTest
+from harness.cluster import PROGRAM, clean_environment, run_cairn, wait_until
+from harness.small_disk import MIB, Forbidden, SmallDisk, enter_namespace
 
 NOBODY = 65534
 ERRORS = (

@@ -2,8 +2,8 @@
 
 import random
 
-from case import ProcessTest, report_of
-from cluster import wait_until
+from harness.case import ProcessTest, report_of
+from harness.cluster import wait_until
 
 # Bytes of a value that a table holds, and of one that goes to a file of large values.
 SMALL = 64

@@ -5,12 +5,12 @@ import re
 import select
 import urllib.request
 
-from case import ProcessTest, steady_leader
-from cluster import wait_until
-from etcd_promises_test import MEGABYTE, EtcdClient, encoded, prefix
-from grpc_connection import GrpcConnection, field
-from slow_disk_test import _SlowDiskCase
-from trace import fields_of
+from harness.case import ProcessTest, steady_leader
+from harness.cluster import wait_until
+from process.etcd_promises_test import MEGABYTE, EtcdClient, encoded, prefix
+from harness.grpc_connection import GrpcConnection, field
+from process.slow_disk_test import _SlowDiskCase
+from harness.trace import fields_of
 
 
 def put_request(key, value):

@@ -6,8 +6,8 @@ import json
 import os
 import subprocess
 
-from case import SharedClusterTest
-from tools import require
+from harness.case import SharedClusterTest
+from harness.tools import require
 
 
 def base64_of(text):

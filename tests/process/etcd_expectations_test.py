@@ -8,9 +8,9 @@ import socket
 import struct
 from pathlib import Path
 
-from case import ProcessTest
-from cluster import wait_until
-from etcd_port import EtcdPort, b64
+from harness.case import ProcessTest
+from harness.cluster import wait_until
+from harness.etcd_port import EtcdPort, b64
 
 
 def read_txn(key, **options):

@@ -3,8 +3,8 @@
 import http.client
 import json
 
-from case import ProcessTest
-from cluster import wait_until
+from harness.case import ProcessTest
+from harness.cluster import wait_until
 
 BEHIND = "etcdserver: can only promote a learner member which is in sync with leader"
 NOT_YET = {BEHIND, "etcdserver: unhealthy cluster"}

@@ -7,10 +7,10 @@ import subprocess
 import time
 import urllib.request
 
-from case import ProcessTest, steady_leader
-from cluster import PATIENCE, wait_until
-from manual_test import listed_series
-from tools import require
+from harness.case import ProcessTest, steady_leader
+from harness.cluster import PATIENCE, wait_until
+from process.manual_test import listed_series
+from harness.tools import require
 
 PUT = 'grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"'
 

@@ -10,9 +10,9 @@ import re
 import subprocess
 import time
 
-from case import ProcessTest, SharedClusterTest
-from cluster import PATIENCE, PROGRAM, wait_until
-from tools import require
+from harness.case import ProcessTest, SharedClusterTest
+from harness.cluster import PATIENCE, PROGRAM, wait_until
+from harness.tools import require
 
 MEGABYTE = 1_000_000
 

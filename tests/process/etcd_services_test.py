@@ -6,9 +6,9 @@ import json
 import os
 import subprocess
 
-from case import ProcessTest
-from cluster import PATIENCE, wait_until
-from tools import require
+from harness.case import ProcessTest
+from harness.cluster import PATIENCE, wait_until
+from harness.tools import require
 
 
 def encoded(text):

@@ -5,9 +5,9 @@ import signal
 import socket
 import subprocess
 
-from case import ProcessTest
-from cluster import PATIENCE
-from tools import require
+from harness.case import ProcessTest
+from harness.cluster import PATIENCE
+from harness.tools import require
 
 SETTINGS, GOAWAY = 4, 7
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, SETTINGS, 0, 0, 0, 0, 0])

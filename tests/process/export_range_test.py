@@ -1,6 +1,6 @@
 """`cairn export` of a range, and `cairn batch` with its lines."""
 
-from case import ProcessTest, SharedClusterTest
+from harness.case import ProcessTest, SharedClusterTest
 
 
 class ExportRange(SharedClusterTest):

@@ -4,9 +4,9 @@ a restart of all."""
 
 import itertools
 
-from case import ProcessTest
-from cluster import Cluster
-from raw_client import (
+from harness.case import ProcessTest
+from harness.cluster import Cluster
+from harness.raw_client import (
     RawClient,
     chain,
     fault,

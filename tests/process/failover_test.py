@@ -3,9 +3,9 @@
 import signal
 import time
 
-from case import ProcessTest, report_of, steady_leader
-from cluster import Node, wait_until
-from load import Shell, Writer, operation_of, put_and_delete, slots_of, unique_puts
+from harness.case import ProcessTest, report_of, steady_leader
+from harness.cluster import Node, wait_until
+from harness.load import Shell, Writer, operation_of, put_and_delete, slots_of, unique_puts
 
 
 class _FailoverCase(ProcessTest):

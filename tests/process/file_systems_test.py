@@ -3,8 +3,8 @@
 import errno
 import shutil
 
-import refusals
-from case import ProcessTest
+from harness import refusals
+from harness.case import ProcessTest
 
 
 class FileSystems(ProcessTest):

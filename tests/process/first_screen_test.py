@@ -8,8 +8,8 @@ import signal
 import subprocess
 import termios
 
-from cluster import COMMAND_TIMEOUT, die_with_the_tests, wait_until
-from demo_test import ROOT, _CloneTest
+from harness.cluster import COMMAND_TIMEOUT, die_with_the_tests, wait_until
+from process.demo_test import ROOT, _CloneTest
 
 SCREEN = (ROOT / "README.md").read_text("utf-8").split("\n![")[0]
 LOG_LINE = re.compile(r"(?m)^\S+ node \d (info|warning) .*\n")

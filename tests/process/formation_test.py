@@ -1,6 +1,6 @@
 """A new cluster forms when all its nodes are up once, and never needs all of them again."""
 
-from case import ProcessTest
+from harness.case import ProcessTest
 
 
 class Formation(ProcessTest):

@@ -3,11 +3,11 @@ full, reads go on, and all is well when there is room again."""
 
 import unittest
 
-from case import ProcessTest
-from cluster import wait_until
-from etcd_port import EtcdPort, b64
-from load import Shell, Writer, unique_puts
-from small_disk import MIB, RESERVE, ROOM, Forbidden, SmallDisk, enter_namespace
+from harness.case import ProcessTest
+from harness.cluster import wait_until
+from harness.etcd_port import EtcdPort, b64
+from harness.load import Shell, Writer, unique_puts
+from harness.small_disk import MIB, RESERVE, ROOM, Forbidden, SmallDisk, enter_namespace
 
 
 def setUpModule():

@@ -5,9 +5,9 @@ import json
 import urllib.error
 import urllib.request
 
-import raw_client as raw
-from case import ProcessTest, steady_leader
-from cluster import PATIENCE, wait_until
+from harness import raw_client as raw
+from harness.case import ProcessTest, steady_leader
+from harness.cluster import PATIENCE, wait_until
 
 MIB = 1 << 20
 LARGEST = 1552 << 10

@@ -6,9 +6,9 @@ import random
 import statistics
 import time
 
-from case import ProcessTest, steady_leader
-from cluster import Cluster, wait_until
-from raw_client import RawClient, chain, get, header_of, stale, status
+from harness.case import ProcessTest, steady_leader
+from harness.cluster import Cluster, wait_until
+from harness.raw_client import RawClient, chain, get, header_of, stale, status
 
 VALUE = os.urandom(1 << 20)
 

@@ -5,9 +5,9 @@ import json
 import signal
 import threading
 
-from case import ProcessTest, report_of, steady_leader
-from cluster import TOO_LATE_TO_LEAD, wait_until
-from load import Writer, put_and_delete
+from harness.case import ProcessTest, report_of, steady_leader
+from harness.cluster import TOO_LATE_TO_LEAD, wait_until
+from harness.load import Writer, put_and_delete
 
 
 def post(connection, path, request):

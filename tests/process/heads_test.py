@@ -4,8 +4,8 @@ import concurrent.futures
 import re
 import shutil
 
-from case import ProcessTest
-from cluster import COMMAND_TIMEOUT, clean_environment, run_cairn
+from harness.case import ProcessTest
+from harness.cluster import COMMAND_TIMEOUT, clean_environment, run_cairn
 
 
 def size_of(proof):

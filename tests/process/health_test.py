@@ -4,9 +4,9 @@ import http.client
 import pathlib
 import re
 
-import slow_disk_test
-from case import ProcessTest
-from cluster import wait_until
+from process import slow_disk_test
+from harness.case import ProcessTest
+from harness.cluster import wait_until
 
 ALERTS = pathlib.Path(__file__).resolve().parents[2] / "data" / "monitoring" / "alerts.yaml"
 

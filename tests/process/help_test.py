@@ -7,8 +7,8 @@ import shlex
 import subprocess
 import tempfile
 
-from case import ProcessTest
-from cluster import PATIENCE, clean_environment, run_cairn
+from harness.case import ProcessTest
+from harness.cluster import PATIENCE, clean_environment, run_cairn
 
 PARSER_WORDS = re.compile(
     r"\b(TEXT|U?INT|FLOAT|BOOLEAN|ENUM|REQUIRED|POSITIVE|NONNEGATIVE|SUBCOMMAND|[Ss]ubcommands?"

@@ -1,7 +1,7 @@
 """A path that begins with a tilde is in the home folder, also where no shell expands it."""
 
-from case import ProcessTest
-from cluster import clean_environment, run_cairn
+from harness.case import ProcessTest
+from harness.cluster import clean_environment, run_cairn
 
 
 class Home(ProcessTest):

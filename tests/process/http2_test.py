@@ -3,9 +3,9 @@
 import json
 import subprocess
 
-from case import ProcessTest
-from tokens_test import WithTokens
-from tools import require
+from harness.case import ProcessTest
+from process.tokens_test import WithTokens
+from harness.tools import require
 
 
 class Http2(WithTokens, ProcessTest):

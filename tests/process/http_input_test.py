@@ -7,9 +7,9 @@ import subprocess
 import tempfile
 import unittest
 
-from case import ProcessTest, SharedClusterTest
-from health_test import ask
-from tools import require
+from harness.case import ProcessTest, SharedClusterTest
+from process.health_test import ask
+from harness.tools import require
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "src/node/door/http/page"
 

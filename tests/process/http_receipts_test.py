@@ -8,10 +8,10 @@ import pathlib
 import re
 import subprocess
 
-from case import ProcessTest
-from cluster import PROGRAM, clean_environment
-from tokens_test import WithTokens, encoded
-from verifiers import ROOT, judge, python_verifier
+from harness.case import ProcessTest
+from harness.cluster import PROGRAM, clean_environment
+from process.tokens_test import WithTokens, encoded
+from harness.verifiers import ROOT, judge, python_verifier
 
 LARGEST_VALUE = 1552 << 10
 

@@ -9,9 +9,9 @@ import socket
 import urllib.error
 import urllib.request
 
-from case import ProcessTest
-from cluster import wait_until
-from tools import require_permitted
+from harness.case import ProcessTest
+from harness.cluster import wait_until
+from harness.tools import require_permitted
 
 MONITORING = pathlib.Path(__file__).resolve().parents[2] / "data" / "monitoring"
 SLOW_CONNECTIONS = 600

@@ -6,9 +6,9 @@ import random
 import shutil
 import subprocess
 
-from case import ProcessTest, report_of
-from cluster import PROGRAM, clean_environment, run_cairn, wait_until
-from inputs_test import commented_forms
+from harness.case import ProcessTest, report_of
+from harness.cluster import PROGRAM, clean_environment, run_cairn, wait_until
+from process.inputs_test import commented_forms
 
 REVISION = 5000
 LEASE, SHORT_LEASE = "00000000000000ab", "00000000000000cd"

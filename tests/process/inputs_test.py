@@ -10,10 +10,10 @@ import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "proofs"))
 
-import verifiers  # noqa: E402
-from case import ProcessTest, SharedClusterTest  # noqa: E402
+from harness import verifiers  # noqa: E402
+from harness.case import ProcessTest, SharedClusterTest  # noqa: E402
 from chain import Chain  # noqa: E402
-from cluster import PATIENCE, run_cairn  # noqa: E402
+from harness.cluster import PATIENCE, run_cairn  # noqa: E402
 
 
 def saved_forms(text):

@@ -7,10 +7,10 @@ import os
 import shutil
 import signal
 
-from case import ProcessTest, report_of
-from cluster import run_cairn, wait_until
-from rot import flip, flip_in_value
-from tools import require_permitted
+from harness.case import ProcessTest, report_of
+from harness.cluster import run_cairn, wait_until
+from harness.rot import flip, flip_in_value
+from harness.tools import require_permitted
 
 
 def inspect(directory, *options, **how):

@@ -6,10 +6,10 @@ import re
 import subprocess
 import tempfile
 
-from case import SharedClusterTest
-from cluster import PROGRAM
-from manual_test import dead_links
-from tools import require
+from harness.case import SharedClusterTest
+from harness.cluster import PROGRAM
+from process.manual_test import dead_links
+from harness.tools import require
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 EXAMPLE = ROOT / "tests" / "example"

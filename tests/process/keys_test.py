@@ -4,8 +4,8 @@ import os
 import signal
 import unittest
 
-from case import ProcessTest
-from cluster import wait_until
+from harness.case import ProcessTest
+from harness.cluster import wait_until
 
 
 class Keys(ProcessTest):

@@ -4,8 +4,8 @@ import base64
 import http.client
 import json
 
-from case import ProcessTest
-from cluster import wait_until
+from harness.case import ProcessTest
+from harness.cluster import wait_until
 
 KEYS = 9_000
 

@@ -8,10 +8,10 @@ import random
 import shutil
 import urllib.request
 
-import power_loss
-from case import ProcessTest, report_of
-from cluster import wait_until
-from rot import flip_in_value
+from harness import power_loss
+from harness.case import ProcessTest, report_of
+from harness.cluster import wait_until
+from harness.rot import flip_in_value
 
 KEYS = 10
 SIZE = 100_000

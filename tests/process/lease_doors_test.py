@@ -4,9 +4,9 @@ import os
 import subprocess
 import urllib.request
 
-from case import SharedClusterTest
-from cluster import PATIENCE, PROGRAM, wait_until
-from tools import require
+from harness.case import SharedClusterTest
+from harness.cluster import PATIENCE, PROGRAM, wait_until
+from harness.tools import require
 
 
 def etcdctl(cluster, *words):

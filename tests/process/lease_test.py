@@ -10,9 +10,9 @@ import sys
 import termios
 import time
 
-from case import ProcessTest
-from cluster import PROGRAM, clean_environment, die_with_the_tests, wait_until
-from tools import require_permitted
+from harness.case import ProcessTest
+from harness.cluster import PROGRAM, clean_environment, die_with_the_tests, wait_until
+from harness.tools import require_permitted
 
 
 def parent_of(process):

@@ -6,8 +6,8 @@ import re
 import signal
 import socket
 
-from case import ProcessTest, steady_leader
-from cluster import wait_until
+from harness.case import ProcessTest, steady_leader
+from harness.cluster import wait_until
 
 MIB = 1024 * 1024
 

@@ -3,9 +3,9 @@
 import json
 import socket
 
-from case import ProcessTest
-from cluster import PATIENCE
-from health_test import ask
+from harness.case import ProcessTest
+from harness.cluster import PATIENCE
+from process.health_test import ask
 
 
 class LongPast(ProcessTest):

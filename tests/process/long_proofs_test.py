@@ -1,8 +1,8 @@
 """Proofs and backups after a thousand changes of keys, which takes minutes to reach."""
 
-import verifiers
-from case import ProcessTest
-from cluster import wait_until
+from harness import verifiers
+from harness.case import ProcessTest
+from harness.cluster import wait_until
 
 
 def newest_head(node):

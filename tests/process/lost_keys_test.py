@@ -3,9 +3,9 @@
 import shutil
 import urllib.request
 
-import verifiers
-from case import ProcessTest
-from cluster import clean_environment, run_cairn, wait_until
+from harness import verifiers
+from harness.case import ProcessTest
+from harness.cluster import clean_environment, run_cairn, wait_until
 
 
 class LostKeys(ProcessTest):

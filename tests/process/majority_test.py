@@ -1,9 +1,9 @@
 """Five nodes: what a majority can do, and what the others are told."""
 
 
-from case import SharedClusterTest
-from cluster import wait_until
-from load import Shell, Writer, operation_of, slots_of, unique_puts
+from harness.case import SharedClusterTest
+from harness.cluster import wait_until
+from harness.load import Shell, Writer, operation_of, slots_of, unique_puts
 
 
 class Majority(SharedClusterTest):

@@ -4,8 +4,8 @@ import pathlib
 import re
 import urllib.request
 
-from case import ProcessTest
-from cluster import PATIENCE, run_cairn
+from harness.case import ProcessTest
+from harness.cluster import PATIENCE, run_cairn
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 FOLDERS = ("docs", "src", "storage", "proto", "tests", "scripts")

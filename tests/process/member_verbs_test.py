@@ -3,9 +3,9 @@
 import signal
 import subprocess
 
-from case import ProcessTest, steady_leader
-from cluster import PATIENCE, run_cairn, wait_until
-from load import Shell, Writer, unique_puts
+from harness.case import ProcessTest, steady_leader
+from harness.cluster import PATIENCE, run_cairn, wait_until
+from harness.load import Shell, Writer, unique_puts
 
 
 def cairn(cluster, *words, code=0, config=None):

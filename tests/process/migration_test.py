@@ -7,13 +7,13 @@ import shutil
 import subprocess
 import unittest
 
-import power_loss
-from case import ProcessTest, report_of, steady_leader
-from cluster import wait_until
-from rot import flip
-from samples import SAMPLES, fields_of, unpack
-from small_disk import MIB, Forbidden, SmallDisk, enter_namespace
-from steps import Steps, copy_directories, put_back
+from harness import power_loss
+from harness.case import ProcessTest, report_of, steady_leader
+from harness.cluster import wait_until
+from harness.rot import flip
+from harness.samples import SAMPLES, fields_of, unpack
+from harness.small_disk import MIB, Forbidden, SmallDisk, enter_namespace
+from harness.steps import Steps, copy_directories, put_back
 
 ALL_KEYS = ["get", "", "--prefix"]
 STATE_IS_REBUILT = r"migrating \S+/state: it is rebuilt"

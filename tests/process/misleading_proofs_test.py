@@ -10,10 +10,10 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "proofs"))
 
 import ed25519  # noqa: E402
-from case import ProcessTest  # noqa: E402
+from harness.case import ProcessTest  # noqa: E402
 from chain import Tree, b64, hashes, sha, text, u8, u32  # noqa: E402
-from cluster import COMMAND_TIMEOUT, clean_environment, run_cairn  # noqa: E402
-from samples import SAMPLES, extract  # noqa: E402
+from harness.cluster import COMMAND_TIMEOUT, clean_environment, run_cairn  # noqa: E402
+from harness.samples import SAMPLES, extract  # noqa: E402
 from statements import entries  # noqa: E402
 
 HEADER_BYTES = 100

@@ -4,9 +4,9 @@ import itertools
 import json
 import subprocess
 
-from case import ProcessTest
-from cluster import wait_until
-from load import Writer
+from harness.case import ProcessTest
+from harness.cluster import wait_until
+from harness.load import Writer
 
 KEYS = 100_000
 

@@ -4,8 +4,8 @@ import secrets
 import shutil
 import subprocess
 
-from case import ProcessTest, at_cluster_version, steady_leader
-from cluster import wait_until
+from harness.case import ProcessTest, at_cluster_version, steady_leader
+from harness.cluster import wait_until
 
 
 def rot(node, needle):

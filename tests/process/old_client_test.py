@@ -1,7 +1,7 @@
 """What the release 605a1b4 offered its clients: version 2 of the protocol, and its JSON."""
 
-import raw_client as raw
-from case import ProcessTest, steady_leader
+from harness import raw_client as raw
+from harness.case import ProcessTest, steady_leader
 
 WELCOME, ANSWER, STATUS, CHAIN = 16, 17, 18, 19
 USAGE = 2

@@ -3,8 +3,8 @@
 import shutil
 import subprocess
 
-from case import ProcessTest
-from cluster import wait_until
+from harness.case import ProcessTest
+from harness.cluster import wait_until
 
 
 class OldNode(ProcessTest):

@@ -4,9 +4,9 @@ import json
 import os
 import unittest
 
-from case import ProcessTest, SharedClusterTest
-from cluster import wait_until
-from health_test import ask
+from harness.case import ProcessTest, SharedClusterTest
+from harness.cluster import wait_until
+from process.health_test import ask
 
 FULL_OUTPUT = ("sh", "-c", 'exec "$@" >/dev/full', "sh")
 

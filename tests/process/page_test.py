@@ -8,12 +8,12 @@ import shutil
 import subprocess
 import tempfile
 
-from case import ProcessTest
-from cluster import PATIENCE, run_cairn, wait_until
-from health_test import ask
-from http_input_test import PAGE
-from rot import flip, table_of
-from tools import require
+from harness.case import ProcessTest
+from harness.cluster import PATIENCE, run_cairn, wait_until
+from process.health_test import ask
+from process.http_input_test import PAGE
+from harness.rot import flip, table_of
+from harness.tools import require
 
 
 class PageSentences(ProcessTest):

@@ -2,8 +2,8 @@
 
 import signal
 
-from case import ProcessTest, report_of
-from cluster import wait_until
+from harness.case import ProcessTest, report_of
+from harness.cluster import wait_until
 
 
 class Partition(ProcessTest):

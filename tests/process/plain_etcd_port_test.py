@@ -1,7 +1,7 @@
 """The etcd port without TLS, as on a private network of containers."""
 
-from case import ProcessTest
-from etcd_port import EtcdPort, b64
+from harness.case import ProcessTest
+from harness.etcd_port import EtcdPort, b64
 
 PUT = {"key": b64("color"), "value": b64("green")}
 

@@ -3,7 +3,7 @@
 import socket
 import unittest
 
-from ports import Ports
+from harness.ports import Ports
 
 
 def listen(port):

@@ -7,9 +7,9 @@ import sys
 import tempfile
 import unittest
 
-import power_loss
-from case import ProcessTest, at_cluster_version
-from load import Shell, Writer, unique_puts
+from harness import power_loss
+from harness.case import ProcessTest, at_cluster_version
+from harness.load import Shell, Writer, unique_puts
 
 _WRITER = """
 import os, sys

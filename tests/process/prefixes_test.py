@@ -6,8 +6,8 @@ import subprocess
 import urllib.error
 import urllib.request
 
-from case import ProcessTest
-from cluster import PATIENCE, Cluster, wait_until
+from harness.case import ProcessTest
+from harness.cluster import PATIENCE, Cluster, wait_until
 
 
 class _LimitedClient(ProcessTest):

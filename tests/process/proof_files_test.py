@@ -12,11 +12,11 @@ import tempfile
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "proofs"))
 
 import attacks  # noqa: E402
-from case import ProcessTest  # noqa: E402
+from harness.case import ProcessTest  # noqa: E402
 from chain import PUT, TXN, Chain, record, text, u8, u32  # noqa: E402
-from cluster import clean_environment, run_cairn  # noqa: E402
-from samples import SAMPLES, extract, fields_of  # noqa: E402
-from verifiers import ROOT, judge, python_results  # noqa: E402
+from harness.cluster import clean_environment, run_cairn  # noqa: E402
+from harness.samples import SAMPLES, extract, fields_of  # noqa: E402
+from harness.verifiers import ROOT, judge, python_results  # noqa: E402
 
 
 def share_refused(flips):

@@ -3,8 +3,8 @@ nodes."""
 
 import shutil
 
-from case import ProcessTest
-from cluster import run_cairn, wait_until
+from harness.case import ProcessTest
+from harness.cluster import run_cairn, wait_until
 
 
 class Proofs(ProcessTest):

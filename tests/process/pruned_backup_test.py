@@ -3,9 +3,9 @@
 import shutil
 import subprocess
 
-from case import ProcessTest, report_of
-from cluster import wait_until
-from pruning_stage import PruningStage
+from harness.case import ProcessTest, report_of
+from harness.cluster import wait_until
+from harness.pruning_stage import PruningStage
 
 
 class PrunedCase:

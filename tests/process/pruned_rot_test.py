@@ -4,10 +4,10 @@ directory that verifies. storage.RotTest tries more places of the ledger's files
 import os
 import re
 
-from case import ProcessTest
-from pruning_stage import PruningStage
-from rot import flip
-from steps import copy_directories, put_back
+from harness.case import ProcessTest
+from harness.pruning_stage import PruningStage
+from harness.rot import flip
+from harness.steps import copy_directories, put_back
 
 # The history tree has files only for whole tiles of so many blocks.
 TILE = 256

@@ -7,11 +7,11 @@ cluster also starts, has all values, and prunes again.
 import re
 import shutil
 
-import power_loss
-from case import ProcessTest
-from cluster import wait_until
-from pruning_stage import TIMEOUT, PruningStage
-from steps import Steps, put_back
+from harness import power_loss
+from harness.case import ProcessTest
+from harness.cluster import wait_until
+from harness.pruning_stage import TIMEOUT, PruningStage
+from harness.steps import Steps, put_back
 
 GAVE_BACK = "has freed the space of the blocks below slot"
 

@@ -5,10 +5,10 @@ import re
 import subprocess
 import tempfile
 
-from case import ProcessTest, steady_leader
-from cluster import COMMAND_TIMEOUT, PATIENCE, PROGRAM, clean_environment, slow_clock, wait_until
-from ports import Ports
-from tools import python_with
+from harness.case import ProcessTest, steady_leader
+from harness.cluster import COMMAND_TIMEOUT, PATIENCE, PROGRAM, clean_environment, slow_clock, wait_until
+from harness.ports import Ports
+from harness.tools import python_with
 
 SESSION = pathlib.Path(__file__).resolve().parents[2] / "docs" / "use" / "getting-started.md"
 EXERCISES = SESSION.parent / "classroom.md"

@@ -6,8 +6,8 @@ import re
 import shutil
 import signal
 
-from case import ProcessTest
-from cluster import run_cairn, wait_until
+from harness.case import ProcessTest
+from harness.cluster import run_cairn, wait_until
 
 KEYS = 10
 

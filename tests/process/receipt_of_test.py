@@ -2,8 +2,8 @@
 
 import struct
 
-import raw_client as raw
-from case import ProcessTest
+from harness import raw_client as raw
+from harness.case import ProcessTest
 
 
 def counted(data):

@@ -5,8 +5,8 @@ import re
 import shutil
 import subprocess
 
-from case import ProcessTest
-from cluster import wait_until
+from harness.case import ProcessTest
+from harness.cluster import wait_until
 
 KEYS = 20
 

@@ -12,9 +12,9 @@ import shutil
 import subprocess
 import threading
 
-from case import ProcessTest
-from cluster import Cluster, wait_until
-from raw_client import RawClient, fields_of, get, header_of, replies_in, request
+from harness.case import ProcessTest
+from harness.cluster import Cluster, wait_until
+from harness.raw_client import RawClient, fields_of, get, header_of, replies_in, request
 
 SIZE = 5
 OK = 0

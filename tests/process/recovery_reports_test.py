@@ -4,11 +4,11 @@ import json
 import re
 import shutil
 
-from case import ProcessTest, report_of, steady_leader
-from cluster import PROGRAM, clean_environment, wait_until
-from first_screen_test import Console
-from health_test import ask
-from newest_block_test import rot
+from harness.case import ProcessTest, report_of, steady_leader
+from harness.cluster import PROGRAM, clean_environment, wait_until
+from process.first_screen_test import Console
+from process.health_test import ask
+from process.newest_block_test import rot
 
 
 def four_lines(node):

@@ -6,8 +6,8 @@ import shutil
 import socket
 import tempfile
 
-from case import SharedClusterTest
-from cluster import PROGRAM, clean_environment, run_cairn
+from harness.case import SharedClusterTest
+from harness.cluster import PROGRAM, clean_environment, run_cairn
 
 NOBODY = 65534
 

@@ -3,8 +3,8 @@
 import re
 import shutil
 
-from case import ProcessTest, report_of, steady_leader
-from cluster import wait_until
+from harness.case import ProcessTest, report_of, steady_leader
+from harness.cluster import wait_until
 
 OTHER_KEY = "cairn/" + "a" * 64
 

@@ -4,8 +4,8 @@ import ssl
 import subprocess
 import urllib.request
 
-from case import ProcessTest
-from tools import require
+from harness.case import ProcessTest
+from harness.tools import require
 
 EC = ("ec", "-pkeyopt", "ec_paramgen_curve:P-256")
 

@@ -2,7 +2,7 @@
 
 import shutil
 
-from case import ProcessTest
+from harness.case import ProcessTest
 
 
 class RestoreMembers(ProcessTest):

@@ -6,10 +6,10 @@ import json
 import shutil
 import subprocess
 
-import small_disk
-from case import ProcessTest
-from cluster import clean_environment, run_cairn, wait_until
-from etcd_port import EtcdPort, b64
+from harness import small_disk
+from harness.case import ProcessTest
+from harness.cluster import clean_environment, run_cairn, wait_until
+from harness.etcd_port import EtcdPort, b64
 
 
 class _RestoreCase(ProcessTest):

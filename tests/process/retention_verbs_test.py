@@ -8,10 +8,10 @@ import signal
 import subprocess
 import urllib.request
 
-from case import ProcessTest, report_of, steady_leader
-from cluster import PATIENCE, PROGRAM, clean_environment, wait_until
-from load import Shell
-from manual_test import page, section
+from harness.case import ProcessTest, report_of, steady_leader
+from harness.cluster import PATIENCE, PROGRAM, clean_environment, wait_until
+from harness.load import Shell
+from process.manual_test import page, section
 
 MIB = 1 << 20
 ADVICE = "`cairn retain compacted` deletes what clients have compacted"

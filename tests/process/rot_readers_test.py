@@ -8,10 +8,10 @@ import os
 import secrets
 import subprocess
 
-from case import ProcessTest, report_of, steady_leader
-from cluster import wait_until
-from load import Shell
-from rot import flip_in_value, table_of
+from harness.case import ProcessTest, report_of, steady_leader
+from harness.cluster import wait_until
+from harness.load import Shell
+from harness.rot import flip_in_value, table_of
 
 # The files of a data directory that a running node reads, and what its log says of their damage.
 READ_WHILE_RUNNING = {

@@ -7,10 +7,10 @@ import secrets
 import shutil
 import signal
 
-from case import ProcessTest, at_cluster_version
-from cluster import wait_until
-from load import Writer, unique_puts
-from rot import flip, flip_in_index, flip_in_value, head_tables, table_of
+from harness.case import ProcessTest, at_cluster_version
+from harness.cluster import wait_until
+from harness.load import Writer, unique_puts
+from harness.rot import flip, flip_in_index, flip_in_value, head_tables, table_of
 
 FLIPPED = 0.4  # of the table: among its blocks, not in its index
 

@@ -9,8 +9,8 @@ import sys
 import tempfile
 import unittest
 
-from cluster import PATIENCE, wait_until
-from tools import require
+from harness.cluster import PATIENCE, wait_until
+from harness.tools import require
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 AUTHOR = ("-c", "user.name=test", "-c", "user.email=test@example.invalid")
@@ -150,7 +150,7 @@ class TestReports(_InAFolder):
                    "  def test_a(self): tools.require('no-such-tool')\n"
                    "  def test_b(self): tools.require_permitted('false')\n"
                    "  def test_c(self): tools.require_permitted('env')\n")
-        shutil.copy(ROOT / "tests/process/tools.py", self.folder)
+        shutil.copy(ROOT / "tests/harness/tools.py", self.folder)
         self.write("gtest", "a.cc:7: Skipped\nneeds root\n[======] 1 test from 1 test suite ran.\n"
                    "[  PASSED  ] 0 tests.\n[  SKIPPED ] 1 test.\n")
         self.write("lint.sh", "echo \"skipped 'no linter'\"; exit 77")

@@ -11,9 +11,9 @@ import subprocess
 import termios
 import time
 
-from case import ProcessTest
-from cluster import PATIENCE, PROGRAM, clean_environment, die_with_the_tests, wait_until
-from load import Shell
+from harness.case import ProcessTest
+from harness.cluster import PATIENCE, PROGRAM, clean_environment, die_with_the_tests, wait_until
+from harness.load import Shell
 
 LINE = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z node \d (info|warning|error) \S")
 SERVER = f"{shlex.quote(PROGRAM)} server 1"

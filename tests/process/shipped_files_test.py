@@ -8,9 +8,9 @@ import subprocess
 import tempfile
 import urllib.request
 
-from case import ProcessTest
-from cluster import PATIENCE, run_cairn, wait_until
-from tools import require
+from harness.case import ProcessTest
+from harness.cluster import PATIENCE, run_cairn, wait_until
+from harness.tools import require
 
 DATA = pathlib.Path(__file__).resolve().parents[2] / "data"
 ALERTS = DATA / "monitoring" / "alerts.yaml"

@@ -5,10 +5,10 @@ import pathlib
 import re
 import subprocess
 
-from case import ProcessTest, steady_leader
-from cluster import wait_until
-from load import Writer, unique_puts
-from tools import require
+from harness.case import ProcessTest, steady_leader
+from harness.cluster import wait_until
+from harness.load import Writer, unique_puts
+from harness.tools import require
 
 SECONDS = 1_000_000
 

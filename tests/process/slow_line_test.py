@@ -3,10 +3,10 @@
 import random
 import signal
 
-from case import ProcessTest, report_of
-from cluster import wait_until
-from ports import Ports
-from slow_net import Proxy
+from harness.case import ProcessTest, report_of
+from harness.cluster import wait_until
+from harness.ports import Ports
+from harness.slow_net import Proxy
 
 # The value takes five seconds at 2 Mbit/s.
 VALUE = random.Random(1).randbytes(625_000).hex().encode()

@@ -1,8 +1,8 @@
 """Narrow links: large values do not keep heartbeats and votes waiting, and the leader stays. Long and
 lossy ones: elections are rare, and writes go on."""
 
-from case import ProcessTest, steady_leader
-from slow_net import SlowNet, round_of
+from harness.case import ProcessTest, steady_leader
+from harness.slow_net import SlowNet, round_of
 
 
 class Networks:

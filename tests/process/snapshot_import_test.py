@@ -12,8 +12,8 @@ import lzma
 import pathlib
 import struct
 
-from case import ProcessTest
-from etcd_state import EVERYTHING, post, put, state_of
+from harness.case import ProcessTest
+from harness.etcd_state import EVERYTHING, post, put, state_of
 
 SAMPLES = pathlib.Path(__file__).with_name("snapshots")
 PAGE = 4096

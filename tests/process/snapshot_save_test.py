@@ -9,10 +9,10 @@ import pathlib
 import socket
 import urllib.request
 
-from case import ProcessTest
-from cluster import wait_until
-from etcd_state import ask, connect, etcdctl, fill, put, state_of
-from tokens_test import WithTokens
+from harness.case import ProcessTest
+from harness.cluster import wait_until
+from harness.etcd_state import ask, connect, etcdctl, fill, put, state_of
+from process.tokens_test import WithTokens
 
 
 def file_of(lines):

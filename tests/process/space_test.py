@@ -9,12 +9,12 @@ import unittest
 import urllib.error
 import urllib.request
 
-from case import ProcessTest, report_of
-from cluster import PATIENCE, wait_until
-from load import Shell, Writer
-from pruned import Past
-from rot import flip
-from small_disk import MIB, RESERVE, Forbidden, SmallDisk, enter_namespace
+from harness.case import ProcessTest, report_of
+from harness.cluster import PATIENCE, wait_until
+from harness.load import Shell, Writer
+from harness.pruned import Past
+from harness.rot import flip
+from harness.small_disk import MIB, RESERVE, Forbidden, SmallDisk, enter_namespace
 
 TIMEOUT = ("--timeout", "60")
 

@@ -3,7 +3,7 @@
 import signal
 import subprocess
 
-from case import ProcessTest
+from harness.case import ProcessTest
 
 
 class StalledNode(ProcessTest):

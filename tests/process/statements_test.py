@@ -5,10 +5,10 @@ import re
 import shlex
 import threading
 
-from case import ProcessTest
-from cluster import wait_until
-from tokens_test import WithTokens, encoded
-from verifiers import ROOT, exit_code, judge
+from harness.case import ProcessTest
+from harness.cluster import wait_until
+from process.tokens_test import WithTokens, encoded
+from harness.verifiers import ROOT, exit_code, judge
 
 
 class WithProofs:

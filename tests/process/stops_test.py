@@ -1,8 +1,8 @@
 """Stops: what a person can have a node suffer, where faults are allowed. Each is shown by the status,
 ends with its opposite, and breaks no rule."""
 
-from case import ProcessTest, SharedClusterTest, report_of, steady_leader
-from cluster import wait_until
+from harness.case import ProcessTest, SharedClusterTest, report_of, steady_leader
+from harness.cluster import wait_until
 
 
 class _StopsCase(ProcessTest):

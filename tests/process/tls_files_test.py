@@ -7,10 +7,10 @@ import ssl
 import subprocess
 import urllib.request
 
-from case import ProcessTest, report_of
-from certificates_test import NEW_KEY, SIGNING
-from cluster import PATIENCE, wait_until
-from tools import require
+from harness.case import ProcessTest, report_of
+from process.certificates_test import NEW_KEY, SIGNING
+from harness.cluster import PATIENCE, wait_until
+from harness.tools import require
 
 DAY = 86400
 SERVER = "subjectAltName = IP:127.0.0.1\nextendedKeyUsage = serverAuth\n"

@@ -9,8 +9,8 @@ import subprocess
 import urllib.error
 import urllib.request
 
-from case import ProcessTest
-from tools import require
+from harness.case import ProcessTest
+from harness.tools import require
 
 
 def encoded(text):

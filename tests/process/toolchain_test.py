@@ -11,7 +11,7 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import PATIENCE, wait_until
+from harness.cluster import PATIENCE, wait_until
 
 SCRIPTS = pathlib.Path(__file__).resolve().parents[2] / "scripts"
 BASIC_TOOLS = """awk basename bash cat cut date dirname du env find flock grep head ln mkdir

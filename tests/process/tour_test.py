@@ -15,10 +15,10 @@ import termios
 import threading
 import unittest
 
-from cluster import PROGRAM, clean_environment, wait_until
-from tools import require
+from harness.cluster import PROGRAM, clean_environment, wait_until
+from harness.tools import require
 
-TOUR = pathlib.Path(__file__).with_name("tour.py")
+TOUR = pathlib.Path(__file__).resolve().parents[1] / "recovery" / "tour.py"
 
 
 class Terminal:

@@ -4,10 +4,10 @@ and what happened judged by the trace: in which order promises, syncs, votes and
 import copy
 import unittest
 
-from case import ProcessTest, report_of, steady_leader
-from cluster import Cluster, wait_until
-from load import Shell
-from watch import Watch, in_order, judge
+from harness.case import ProcessTest, report_of, steady_leader
+from harness.cluster import Cluster, wait_until
+from harness.load import Shell
+from harness.watch import Watch, in_order, judge
 
 SIZE = 5
 

@@ -3,8 +3,8 @@
 import concurrent.futures
 import json
 
-from case import SharedClusterTest
-from cluster import wait_until
+from harness.case import SharedClusterTest
+from harness.cluster import wait_until
 
 
 class Transactions(SharedClusterTest):

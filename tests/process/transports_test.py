@@ -6,9 +6,9 @@ import socket
 import ssl
 import subprocess
 
-from case import ProcessTest
-from cluster import PATIENCE
-from tools import require
+from harness.case import ProcessTest
+from harness.cluster import PATIENCE
+from harness.tools import require
 
 # The preface of HTTP/2, and empty SETTINGS.
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + b"\0\0\0\4\0\0\0\0\0"

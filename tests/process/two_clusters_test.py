@@ -3,8 +3,8 @@
 import concurrent.futures
 import shutil
 
-from case import ProcessTest, steady_leader
-from cluster import clean_environment, run_cairn, wait_until
+from harness.case import ProcessTest, steady_leader
+from harness.cluster import clean_environment, run_cairn, wait_until
 
 
 class _TwoClustersCase(ProcessTest):

@@ -7,9 +7,9 @@ import subprocess
 import time
 from unittest import mock
 
-from case import ProcessTest, report_of, steady_leader
-from cluster import Cluster, Done
-from stalls import STALL, Stalls
+from harness.case import ProcessTest, report_of, steady_leader
+from harness.cluster import Cluster, Done
+from harness.stalls import STALL, Stalls
 
 IN_TIME = (0, b"")
 TOO_LATE = (1, b"cairn member lead: node 2 did not take over in time, and node 1 still leads")
@@ -21,7 +21,7 @@ class _StallsCase(ProcessTest):
 
     def measure(self, *stalls):
         """The watchers report these stalls, one for each try."""
-        watch = self.enterContext(mock.patch("stalls.Stalls")).return_value
+        watch = self.enterContext(mock.patch("harness.stalls.Stalls")).return_value
         watch.__enter__.side_effect = [mock.Mock(longest=stall) for stall in stalls]
         watch.__exit__.return_value = False
 
@@ -57,7 +57,7 @@ class UndisturbedAlone(_StallsCase):
             tries[0].send_signal(signal.SIGCONT)
             return False
 
-        with mock.patch("stalls.Stalls", return_value=stalls):
+        with mock.patch("harness.stalls.Stalls", return_value=stalls):
             self.undisturbed(scenario)
         self.assertEqual(len(tries), 2)
 

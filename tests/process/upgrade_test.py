@@ -4,9 +4,9 @@ import re
 import shutil
 import tarfile
 
-from case import ProcessTest, steady_leader
-from cluster import run_cairn, wait_until
-from samples import SAMPLES, fields_of, unpack
+from harness.case import ProcessTest, steady_leader
+from harness.cluster import run_cairn, wait_until
+from harness.samples import SAMPLES, fields_of, unpack
 
 ARCHIVES = sorted(SAMPLES.glob("*.tar.xz"))
 CLUSTERS = sorted(SAMPLES.glob("clusters/*.xz"))

@@ -5,9 +5,9 @@ import pathlib
 import re
 import shutil
 
-from case import ProcessTest, steady_leader
-from cluster import PATIENCE, PROGRAM, clean_environment, hand_over, run_cairn
-from manual_test import page, section
+from harness.case import ProcessTest, steady_leader
+from harness.cluster import PATIENCE, PROGRAM, clean_environment, hand_over, run_cairn
+from process.manual_test import page, section
 
 
 def commands_in(name, heading):

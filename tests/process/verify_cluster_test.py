@@ -2,9 +2,9 @@
 
 import itertools
 
-from case import ProcessTest
-from cluster import clean_environment, run_cairn
-from load import Writer
+from harness.case import ProcessTest
+from harness.cluster import clean_environment, run_cairn
+from harness.load import Writer
 
 
 class VerifyCluster(ProcessTest):

@@ -4,9 +4,9 @@ import os
 import secrets
 import subprocess
 
-from case import ProcessTest
-from cluster import PROGRAM, UNPRIVILEGED, clean_environment, wait_until
-from rot import flip
+from harness.case import ProcessTest
+from harness.cluster import PROGRAM, UNPRIVILEGED, clean_environment, wait_until
+from harness.rot import flip
 
 
 class VerifyDirectory(ProcessTest):

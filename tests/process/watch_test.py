@@ -2,8 +2,8 @@
 
 import json
 
-from case import ProcessTest
-from cluster import wait_until
+from harness.case import ProcessTest
+from harness.cluster import wait_until
 
 
 class Watch(ProcessTest):

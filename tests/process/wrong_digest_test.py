@@ -1,9 +1,9 @@
 """P2, S2: a node whose state is wrong, although its checksums hold, finds that out and rebuilds."""
 
-from case import ProcessTest, report_of
-from cluster import run_cairn, wait_until
-from crash_load import CRASH_PROGRAM
-from pruned import Past
+from harness.case import ProcessTest, report_of
+from harness.cluster import run_cairn, wait_until
+from recovery.crash_load import CRASH_PROGRAM
+from harness.pruned import Past
 
 
 class WrongDigest(ProcessTest):

@@ -17,15 +17,15 @@ import urllib.request
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
-sys.path[:0] = [str(HERE.parent / "process"), str(HERE.parent / "proofs")]
+sys.path[:0] = [str(HERE.parent), str(HERE.parent / "proofs")]
 
 import ed25519  # noqa: E402
-from case import steady_leader  # noqa: E402
+from harness.case import steady_leader  # noqa: E402
 from chain import b64, public, seed, sha  # noqa: E402
-from cluster import Cluster, run_cairn, wait_until  # noqa: E402
-from long_proofs_test import change_keys  # noqa: E402
+from harness.cluster import Cluster, run_cairn, wait_until  # noqa: E402
+from process.long_proofs_test import change_keys  # noqa: E402
 from make_sample import TILE, files_of, ok, pack, restore  # noqa: E402
-from verifiers import judge  # noqa: E402
+from harness.verifiers import judge  # noqa: E402
 
 KEY_CHANGES_FOR_A_RENEWAL = 500
 # Two such values do not fit into one part of a range.

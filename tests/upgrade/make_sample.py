@@ -18,10 +18,10 @@ import tarfile
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(HERE.parent / "process"))
+sys.path.insert(0, str(HERE.parent))
 
-from case import steady_leader  # noqa: E402
-from cluster import Cluster, wait_until  # noqa: E402
+from harness.case import steady_leader  # noqa: E402
+from harness.cluster import Cluster, wait_until  # noqa: E402
 
 # RocksDB writes the host's name into each table, under a checksum. So nodes get a name of their
 # own, in a namespace.

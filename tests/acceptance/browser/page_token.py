@@ -2,8 +2,8 @@
 
 import unittest
 
-from cluster import Cluster
-from ports import Ports
+from harness.cluster import Cluster
+from harness.ports import Ports
 from webdriver import Browser
 
 

@@ -9,8 +9,8 @@ import subprocess
 import threading
 import time
 
-from cluster import die_with_the_tests, wait_until
-from ports import Ports
+from harness.cluster import die_with_the_tests, wait_until
+from harness.ports import Ports
 
 DEFAULT = "/api/v1/namespaces/default"
 # Seconds: a start takes a minute on a busy machine.

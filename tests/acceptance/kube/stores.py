@@ -5,8 +5,8 @@ import shutil
 import subprocess
 import urllib.request
 
-from cluster import PATIENCE, Cluster, die_with_the_tests, wait_until
-from ports import Ports
+from harness.cluster import PATIENCE, Cluster, die_with_the_tests, wait_until
+from harness.ports import Ports
 
 CLIENT = "kube-apiserver-etcd-client"
 

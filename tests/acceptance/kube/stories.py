@@ -8,8 +8,8 @@ import tempfile
 import time
 
 from api_server import DEFAULT, ApiServer, Watch, Writers, config_map, versions
-from cluster import wait_until
-from rot import flip, table_of
+from harness.cluster import wait_until
+from harness.rot import flip, table_of
 from stores import CLIENT, Etcd, SecuredCluster
 
 COMPACT_OFTEN = "--etcd-compaction-interval=5s"

@@ -11,9 +11,9 @@ import tempfile
 
 from lib.roots import ENVIRONMENT, REPOSITORY, Failure, run
 
-sys.path.append(str(REPOSITORY / "tests" / "process"))
+sys.path.append(str(REPOSITORY / "tests"))
 
-from ports import Ports  # noqa: E402
+from harness.ports import Ports  # noqa: E402
 
 # Each start and stop leaves a table, and RocksDB compacts three or four.
 MAX_RESTARTS = 12

@@ -5,9 +5,9 @@ import unittest
 
 from lib.roots import REPOSITORY, Failure
 
-sys.path.append(str(REPOSITORY / "tests" / "process"))
+sys.path.append(str(REPOSITORY / "tests"))
 
-from readme_test import type_session  # noqa: E402
+from process.readme_test import type_session  # noqa: E402
 
 
 def type_getting_started(root, path="/usr/bin:/bin"):

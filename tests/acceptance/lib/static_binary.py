@@ -39,6 +39,7 @@ def package(architecture):
 
 def run_process_tests(tests, binary, folder, prefix=()):
     """Runs tests of tests/process, with all of their files in `folder`."""
-    run_visibly(*prefix, sys.executable, "-B", "-m", "unittest", *tests, cwd=folder,
+    run_visibly(*prefix, sys.executable, "-B", "-m", "unittest",
+                *(f"process.{name}" for name in tests), cwd=folder,
                 env={**os.environ, "CAIRN_PROGRAM": binary, "TMPDIR": folder,
-                     "PYTHONPATH": REPOSITORY / "tests/process"})
+                     "PYTHONPATH": REPOSITORY / "tests"})

@@ -4,8 +4,8 @@ import random
 import subprocess
 import threading
 
-from cluster import Cluster, clean_environment
-from load import Shell
+from harness.cluster import Cluster, clean_environment
+from harness.load import Shell
 
 
 class MixedCluster(Cluster):

@@ -5,7 +5,7 @@ import json
 import signal
 import subprocess
 
-from cluster import PATIENCE, clean_environment, die_with_the_tests, wait_until
+from harness.cluster import PATIENCE, clean_environment, die_with_the_tests, wait_until
 
 MIB = 1 << 20
 # More than one request deletes at cluster version 1.

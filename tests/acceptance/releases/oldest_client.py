@@ -1,6 +1,6 @@
 """Runs the client of release 0.1 against today's nodes."""
 
-from case import steady_leader
+from harness.case import steady_leader
 from mixed_cluster import MixedCluster
 
 

@@ -7,11 +7,11 @@ import re
 import shutil
 import time
 
-from case import report_of, steady_leader
-from cluster import PATIENCE, Node, NotServed, clean_environment, run_cairn, wait_until
+from harness.case import report_of, steady_leader
+from harness.cluster import PATIENCE, Node, NotServed, clean_environment, run_cairn, wait_until
 from mixed_cluster import Client
 from old_client import OldClient
-from readmission_test import incarnation
+from process.readmission_test import incarnation
 
 NEWEST = 5  # cluster version
 # For each client: the bytes of its values, and the seconds that it rests after a put. Releases

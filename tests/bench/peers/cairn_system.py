@@ -8,8 +8,8 @@ import subprocess
 import time
 
 from system import MOST_CONNECTIONS, PATIENCE, BenchError, Running, System, run, wait_until
-from cluster import PROGRAM, Cluster, clean_environment  # found because of the line above
-from load import Shell
+from harness.cluster import PROGRAM, Cluster, clean_environment  # found because of the line above
+from harness.load import Shell
 
 MODEL_PROGRAM = pathlib.Path(PROGRAM).parent / "cairn-model-bench"
 # What a request and a block take beside key and value: see src/core/chain/record.h and block.h.

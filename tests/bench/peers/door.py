@@ -5,7 +5,7 @@ import pathlib
 
 import meter
 from cairn_system import Cairn
-from cluster import Cluster
+from harness.cluster import Cluster
 from etcd_system import Etcd
 from parts import THROUGHPUT_KEYS, WARMUP_SECONDS, Turns, load_of
 from system import Generated, Running, System

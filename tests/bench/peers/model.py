@@ -6,7 +6,7 @@ import time
 
 import meter
 from cairn_system import Cairn
-from cluster import die_with_the_tests
+from harness.cluster import die_with_the_tests
 from etcd_system import Etcd
 from parts import THROUGHPUT_KEYS, Turns
 

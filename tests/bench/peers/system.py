@@ -15,10 +15,10 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "process"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 
-from cluster import clean_environment, die_with_the_tests, wait_until  # noqa: E402
-from ports import Ports  # noqa: E402
+from harness.cluster import clean_environment, die_with_the_tests, wait_until  # noqa: E402
+from harness.ports import Ports  # noqa: E402
 
 VALUE_BYTES = 100
 MOST_CONNECTIONS = 10

@@ -1,0 +1,76 @@
+"""Unary gRPC calls on one HTTP/2 connection (RFC 9113), for tests that control how many calls are
+open and when their responses are read."""
+
+import itertools
+import socket
+import struct
+
+from harness.cluster import PATIENCE
+
+_DATA, _HEADERS, _RST_STREAM, _SETTINGS, _GOAWAY, _WINDOW_UPDATE = 0, 1, 3, 4, 7, 8
+_END_STREAM, _ACK, _END_HEADERS = 1, 1, 4
+_INITIAL_WINDOW_SIZE = 4
+_LARGE_WINDOW = 1 << 30
+
+
+def _varint(number):
+    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + _varint(number >> 7)
+
+
+def field(number, value):
+    """Encodes a Protobuf field whose value is an integer or bytes."""
+    if isinstance(value, int):
+        return _varint(number << 3) + _varint(value)
+    return _varint(number << 3 | 2) + _varint(len(value)) + value
+
+
+def _frame(kind, flags, stream, payload=b""):
+    return struct.pack(">IBBI", len(payload), kind, flags, stream)[1:] + payload
+
+
+class GrpcConnection:
+    """The server can send no more than HTTP/2's default window until `responses` is called."""
+
+    def __init__(self, port):
+        self._socket = socket.create_connection(("127.0.0.1", port), PATIENCE)
+        self._streams = itertools.count(1, 2)
+        self._socket.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
+                             + _frame(_SETTINGS, 0, 0) + _frame(_SETTINGS, _ACK, 0))
+
+    def close(self):
+        self._socket.close()
+
+    def send(self, method, request):
+        """Starts a call of etcd's KV service and returns its stream. All requests together must
+        fit into the server's window."""
+        fields = {b":method": b"POST", b":scheme": b"http", b":authority": b"localhost",
+                  b":path": b"/etcdserverpb.KV/" + method.encode(),
+                  b"content-type": b"application/grpc"}
+        head = b"".join(b"\0%c%s%c%s" % (len(name), name, len(value), value)
+                        for name, value in fields.items())
+        body = struct.pack(">BI", 0, len(request)) + request
+        stream = next(self._streams)
+        self._socket.sendall(_frame(_HEADERS, _END_HEADERS, stream, head)
+                             + _frame(_DATA, _END_STREAM, stream, body))
+        return stream
+
+    def responses(self, streams):
+        """Reads until these streams, which must be all open ones, have ended. Returns their
+        response messages. The message of a failed call is empty. Call it once for a connection."""
+        window = struct.pack(">HI", _INITIAL_WINDOW_SIZE, _LARGE_WINDOW)
+        self._socket.sendall(_frame(_SETTINGS, 0, 0, window)
+                             + _frame(_WINDOW_UPDATE, 0, 0, struct.pack(">I", _LARGE_WINDOW)))
+        bodies = {stream: bytearray() for stream in streams}
+        unfinished = set(streams)
+        with self._socket.makefile("rb") as file:
+            while unfinished:
+                head = file.read(9)
+                assert head, "the server closed the connection"
+                length, kind, flags, stream = struct.unpack(">IBBI", b"\0" + head)
+                payload = file.read(length)
+                assert kind not in (_RST_STREAM, _GOAWAY), (kind, stream, payload)
+                if kind == _DATA:
+                    bodies[stream] += payload
+                if kind in (_DATA, _HEADERS) and flags & _END_STREAM:
+                    unfinished.remove(stream)
+        return [bytes(bodies[stream][5:]) for stream in streams]
