@@ -7,8 +7,8 @@
 #   scripts/acceptance.sh                      all parts
 #   scripts/acceptance.sh NAME [OPTION]...     one part; its options: --help
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/lib.sh"
 
 cd "$cairn_root"
 names=()

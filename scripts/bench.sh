@@ -16,8 +16,8 @@
 #   scripts/bench.sh --micro      time, cycles and allocations of each step of a request
 #   scripts/bench.sh --help       all options
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/lib.sh"
 
 generators=tests/bench/peers
 out=build/bench

@@ -3,8 +3,8 @@
 # a release into build/, and leaves the program at build/cairn, with the client library beside it.
 # A second run builds only what has changed.
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/lib.sh"
 
 # Estimates the duration of a full build by timing a small compilation on several cores at once, which
 # reflects the machine's speed and load. The build takes as long as `probes` such compilations, and

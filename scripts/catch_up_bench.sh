@@ -4,8 +4,8 @@
 #
 #   scripts/catch_up_bench.sh [OPERATIONS] [CLIENTS]     1,000,000 and 64 by default
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/lib.sh"
 
 cd "$cairn_root"
 ensure_packages "${build_packages[@]}"

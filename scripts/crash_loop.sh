@@ -11,8 +11,8 @@
 # a summary follow at the end. If a check fails, the script prints the command that repeats the same
 # faults, keeps the directories and ends with exit code 1. More: --help.
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/lib.sh"
 
 driver=$cairn_root/tests/recovery/crash_loop.py
 # Report wrong arguments before anything is built.

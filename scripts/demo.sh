@@ -10,8 +10,8 @@
 #
 # If a port of data/cluster.toml is in use, the demo runs on free ports, in data/free-ports-1.
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/lib.sh"
 
 stay=
 page=

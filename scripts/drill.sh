@@ -5,8 +5,8 @@
 #
 #   scripts/drill.sh NAME | all       the names: --help
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/lib.sh"
 
 driver=$cairn_root/tests/recovery/drill.py
 # Report wrong arguments before anything is built.

@@ -8,8 +8,8 @@
 # The inputs that reach new code are kept in build/fuzz/corpus. An input that breaks a decoder is kept
 # in tests/fuzz/found, where the tests run it from then on.
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/lib.sh"
 
 minutes=${1:-1}
 [[ $minutes =~ ^([0-9]+|--list)$ ]] || { echo "usage: scripts/fuzz.sh [--list | MINUTES [TARGET ...]]" >&2; exit 2; }

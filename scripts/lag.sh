@@ -5,8 +5,8 @@
 #
 #   scripts/lag.sh N [NAME]
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/lib.sh"
 
 [[ ${1:-} =~ ^[1-9][0-9]*$ ]] || { echo "usage: scripts/lag.sh N [NAME]" >&2; exit 2; }
 cd "$cairn_root"

@@ -6,8 +6,8 @@
 #
 #   scripts/mutants.sh [NAME ...]     all patches, or those named (without .patch)
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/lib.sh"
 
 seeds=5000
 ensure_packages "${build_packages[@]}" patch

@@ -6,10 +6,10 @@
 #
 # builds the static binaries build/cairn-VERSION-linux-ARCH instead, by default for x86_64 and aarch64.
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-# shellcheck source-path=SCRIPTDIR source=static_lib.sh
-source "$cairn_root/scripts/static_lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/static_lib.sh
+source "$cairn_root/scripts/lib/static_lib.sh"
 
 export CAIRN_TOOLCHAIN=system # A package must not depend on the private toolchain.
 cd "$cairn_root"

@@ -3,8 +3,8 @@
 # and the time of `put --receipt` and `prove verify`. Prints a Markdown table with the goals. It takes
 # half a minute. On a busy machine, compare the processor time.
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/lib.sh"
 
 cd "$cairn_root"
 ensure_packages "${build_packages[@]}"

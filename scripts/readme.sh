@@ -2,8 +2,8 @@
 # Tests the manual: types its sessions into real clusters on free ports, compares the output, and checks
 # its lists and links. scripts/test.sh --all includes these tests.
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/lib.sh"
 
 cd "$cairn_root"
 scripts/build.sh

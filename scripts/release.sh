@@ -9,8 +9,8 @@
 # a line in tests/release_records.txt. Commit that file to continue in another clone, and delete a
 # line to repeat its part. The logs are in build/release-checks.
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=test_lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/test_lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/test_lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/test_lib.sh"
 cd "$cairn_root"
 export CAIRN_FAIL_ON_SKIP=1
 
@@ -105,7 +105,7 @@ if [[ $* == -h || $* == --help ]]; then
   sed -n '2,/^set /s/^# \?//p' scripts/release.sh
   exit
 fi
-git ls-files --error-unmatch scripts/lib.sh &>/dev/null ||
+git ls-files --error-unmatch scripts/lib/lib.sh &>/dev/null ||
   fail "the input files of the parts are listed by git. Run this in a git clone."
 if [[ $* == --status ]]; then
   print_status

@@ -46,9 +46,9 @@ process_tests=("${sources[@]}" tests/{crash,example,process,proofs,refusals,sim,
 fuzzers=("${sources[@]}" tests/fuzz 'tests/*.h' scripts/fuzz.sh)
 
 # The short parts come first, and then the seeds, which most often force a change.
-part heavy "run_tests heavy" "${process_tests[@]}" 'tests/schedule.*' scripts/test_lib.sh
-part asan "run_tests asan" "${unit_tests[@]}" scripts/test_lib.sh
-part tsan "run_tests tsan" "${unit_tests[@]}" scripts/test_lib.sh
+part heavy "run_tests heavy" "${process_tests[@]}" 'tests/schedule.*' scripts/lib/test_lib.sh
+part asan "run_tests asan" "${unit_tests[@]}" scripts/lib/test_lib.sh
+part tsan "run_tests tsan" "${unit_tests[@]}" scripts/lib/test_lib.sh
 part drills "scripts/drill.sh all" "${process_tests[@]}" scripts/drill.sh
 for i in {1..10}; do
   part "seeds-$i" "run_seeds $i 10000" "${simulator[@]}"

@@ -17,8 +17,8 @@
 # about 170 bytes of disk for each operation in ${TMPDIR:-/tmp} while it runs: 10000000 operations
 # take 2 GB.
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/lib.sh"
 
 build=${CAIRN_BUILD:-$cairn_root/build}
 bench=$build/cairn-restart-bench

@@ -2,8 +2,8 @@
 # Runs the heavy process tests, clang-tidy, and the unit tests under the address, undefined-behaviour
 # and thread sanitizers.
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=test_lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/test_lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/test_lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/test_lib.sh"
 
 if (($# > 0)); then
   echo "usage: scripts/sanitize.sh (no arguments); runs clang-tidy, the sanitizers and heavy tests" >&2

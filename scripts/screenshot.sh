@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Makes data/page.png, the picture in the README: the page of a running cluster after a crash.
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/lib.sh"
 
 cd "$cairn_root"
 ensure_packages "${build_packages[@]}" chromium chromium-driver optipng

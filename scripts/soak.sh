@@ -6,8 +6,8 @@
 #
 #   scripts/soak.sh MINUTES
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/lib.sh"
 
 [[ ${1:-} =~ ^[0-9]+$ ]] || { echo "usage: scripts/soak.sh MINUTES" >&2; exit 2; }
 minutes=$1

@@ -5,8 +5,8 @@
 #                            crash and recover
 #   scripts/test.sh --all    every unit and process test
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=test_lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/test_lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/test_lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/test_lib.sh"
 
 usage="usage: scripts/test.sh [--all]; runs the main tests, or every unit and process test"
 case $* in

@@ -4,8 +4,8 @@
 #
 #   scripts/tour.sh        a terminal of 100 x 30 or larger
 set -euo pipefail
-# shellcheck source-path=SCRIPTDIR source=lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source-path=SCRIPTDIR source=lib/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/lib.sh"
 
 (($# == 0)) || fail "it takes no arguments"
 cd "$cairn_root"

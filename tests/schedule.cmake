@@ -1,4 +1,4 @@
-# Registers every test and check with ctest. The scripts select them by label (scripts/test_lib.sh),
+# Registers every test and check with ctest. The scripts select them by label (scripts/lib/test_lib.sh),
 # and ctest starts the longest first. schedule.txt has the durations and the exceptions.
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)

@@ -1,4 +1,4 @@
-# Defines the targets of libraries.cmake for a static binary. scripts/static_lib.sh has put the
+# Defines the targets of libraries.cmake for a static binary. scripts/lib/static_lib.sh has put the
 # archives into sysroot/ in the build directory. The paths are relative, so that the link command
 # also works in the tarball for relinking.
 set(triplet ${CMAKE_SYSTEM_PROCESSOR}-linux-gnu)

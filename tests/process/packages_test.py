@@ -1,4 +1,4 @@
-"""ensure_packages of scripts/lib.sh installs no service. apt and sudo are mocks."""
+"""ensure_packages of scripts/lib/lib.sh installs no service. apt and sudo are mocks."""
 
 import os
 import pathlib
@@ -27,7 +27,7 @@ apt-get() {
 }
 set -euo pipefail
 CAIRN_TOOLCHAIN=system
-source scripts/lib.sh
+source scripts/lib/lib.sh
 """
 CONTROL = """Package: prometheus
 Version: 1

@@ -64,7 +64,7 @@ class _MockSystem(unittest.TestCase):
 
     def start(self, commands, stdin=subprocess.DEVNULL, **variables):
         return subprocess.Popen(
-            ["bash", "-c", f"set -euo pipefail; source scripts/lib.sh; {commands}"], cwd=self.clone,
+            ["bash", "-c", f"set -euo pipefail; source scripts/lib/lib.sh; {commands}"], cwd=self.clone,
             env={"PATH": str(self.bin), "HOME": self.top / "home", "TOP": self.top, **variables},
             stdin=stdin, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
             start_new_session=True, preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
@@ -121,7 +121,7 @@ class ToolchainChoice(_MockSystem):
         self.assert_fails("Run as root: .*librocksdb-dev", CAIRN_TOOLCHAIN="system")
 
     def test_the_tests_run_without_a_tool_that_needs_root_or_that_apt_lacks(self):
-        prepare = "source scripts/test_lib.sh; prepare_tests quick"
+        prepare = "source scripts/lib/test_lib.sh; prepare_tests quick"
         self.assertRegex(self.shell(prepare, INSTALLED="1"), "without .*: etcd-client strace\n")
         self.assertRegex(self.shell(prepare, INSTALLED="1", SUDOER="1"), ": etcd-client\n")
         self.assertRegex(self.calls, "(?s)recommends strace\n.*quick_tests")
@@ -208,7 +208,7 @@ class CompilerCount(_MockSystem):
     def test_the_builds_use_the_count_unless_the_user_sets_one(self):
         count = int(self.shell('compiler_count "$(memory_megabytes /)"'))
         for level in ("", "99"):
-            self.shell("source scripts/test_lib.sh; prepare_tests quick; build_quietly cairn",
+            self.shell("source scripts/lib/test_lib.sh; prepare_tests quick; build_quietly cairn",
                        INSTALLED="1", CMAKE_BUILD_PARALLEL_LEVEL=level)
             self.assertEqual(self.calls.count(f"build {level or count} "), 3)
             self.assertNotRegex(self.calls, "--parallel| -j")

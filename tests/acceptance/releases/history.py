@@ -51,7 +51,7 @@ def program_of(commit):
     shutil.rmtree(source, ignore_errors=True)
     source.mkdir(parents=True)
     subprocess.run(["tar", "-x", "-C", source], input=sources, check=True)
-    # As in scripts/lib.sh: compiled files are shared with checkouts in other folders.
+    # As in scripts/lib/lib.sh: compiled files are shared with checkouts in other folders.
     environment = {**os.environ, "CCACHE_BASEDIR": str(source), "CCACHE_NOHASHDIR": "1"}
     with log.open("wb") as output:
         for words in (["--preset", "release"],

@@ -2,13 +2,13 @@
 
 # shellcheck shell=bash disable=SC2034
 
-cairn_root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+cairn_root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 # shellcheck source-path=SCRIPTDIR source=packages_lib.sh
-source "$cairn_root/scripts/packages_lib.sh"
+source "$cairn_root/scripts/lib/packages_lib.sh"
 # shellcheck source-path=SCRIPTDIR source=resources_lib.sh
-source "$cairn_root/scripts/resources_lib.sh"
+source "$cairn_root/scripts/lib/resources_lib.sh"
 # shellcheck source-path=SCRIPTDIR source=toolchain_lib.sh
-source "$cairn_root/scripts/toolchain_lib.sh"
+source "$cairn_root/scripts/lib/toolchain_lib.sh"
 
 # Needed to build cairn.
 build_packages=(g++ cmake ninja-build ccache pkg-config python3 librocksdb-dev libzmq3-dev
