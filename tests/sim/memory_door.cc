@@ -44,22 +44,22 @@ void CheckPart(const api::RangeCall& call, const api::RangePart& part,
 
 }  // namespace
 
-door::ReturnAddress MemoryDoor::Open(World::OnReply on_reply) {
+engine::ReturnAddress MemoryDoor::Open(World::OnReply on_reply) {
   open_.emplace(++calls_, std::move(on_reply));
   return {.call_id = calls_};
 }
 
-void MemoryDoor::Queue(const door::ReturnAddress& to, api::ReplyBody body) {
+void MemoryDoor::Queue(const engine::ReturnAddress& to, api::ReplyBody body) {
   auto call = open_.extract(to.call_id);
   CAIRN_CHECK(!call.empty(), "a call gets one reply");
   replies_.emplace_back(std::move(call.mapped()), std::move(body));
 }
 
-void MemoryDoor::Reply(const door::ReturnAddress& to, const api::ReplyBody& body) {
+void MemoryDoor::Reply(const engine::ReturnAddress& to, const api::ReplyBody& body) {
   Queue(to, body);
 }
 
-void MemoryDoor::HandOver(const door::ReturnAddress& to, api::RangePart&& part) {
+void MemoryDoor::ReplyWithRange(const engine::ReturnAddress& to, api::RangePart&& part) {
   CheckPart(*range_, part, env_->sizes.part);
   has_rest_ = HasRest(*range_, part, env_->machine->revision());
   Queue(to, std::move(part));
@@ -72,18 +72,19 @@ void MemoryDoor::NoteSnapshot() {
   }
 }
 
-void MemoryDoor::Owe(door::InboundCall call) {
-  const auto is_for_chain = [](const door::InboundCall& one) {
+void MemoryDoor::Defer(engine::InboundCall call) {
+  const auto is_for_chain = [](const engine::InboundCall& one) {
     return std::holds_alternative<api::ChainCall>(one.body);
   };
   // A real door serves its connections in turn, so a flood of calls for the chain delays no other client.
-  const auto place = is_for_chain(call) ? owed_.end() : std::ranges::find_if(owed_, is_for_chain);
-  owed_.insert(place, std::move(call));
+  const auto place =
+      is_for_chain(call) ? deferred_.end() : std::ranges::find_if(deferred_, is_for_chain);
+  deferred_.insert(place, std::move(call));
 }
 
-void MemoryDoor::Pay(const std::function<std::size_t(door::InboundCall&)>& serve,
-                     const std::function<bool()>& time_is_up) {
-  const auto serve_in_small_parts = [&](door::InboundCall& call) {
+void MemoryDoor::ServeDeferred(const std::function<std::size_t(engine::InboundCall&)>& serve,
+                               const std::function<bool()>& time_is_up) {
+  const auto serve_in_small_parts = [&](engine::InboundCall& call) {
     range_ = std::get_if<api::RangeCall>(&call.body);
     if (range_ == nullptr) {
       return serve(call);
@@ -105,7 +106,7 @@ void MemoryDoor::Pay(const std::function<std::size_t(door::InboundCall&)>& serve
     }
     return bytes;
   };
-  QueueDoor::Pay(serve_in_small_parts, time_is_up);
+  QueuedClients::ServeDeferred(serve_in_small_parts, time_is_up);
   range_ = nullptr;
 }
 

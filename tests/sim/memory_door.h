@@ -8,37 +8,37 @@
 
 #include "core/engine/environment.h"
 #include "sim/world.h"
-#include "tests/unit/core/engine/queue_door.h"
+#include "tests/unit/core/engine/queued_clients.h"
 
 namespace cairn::sim {
 
-class MemoryDoor final : public engine::QueueDoor {
+class MemoryDoor final : public engine::QueuedClients<> {
  public:
   /// Becomes the door of `env`. The pointers are not owned.
   MemoryDoor(World* world, engine::Environment* env, Random* random)
       : world_(world), env_(env), random_(random) {
-    env->door = this;
+    env->clients = this;
   }
 
   /// Returns the address for a new call.
-  door::ReturnAddress Open(World::OnReply on_reply);
+  engine::ReturnAddress Open(World::OnReply on_reply);
   /// Clients may act on the node at once, so the world delivers the replies after the turn.
   using Replies = std::vector<std::pair<World::OnReply, api::ReplyBody>>;
   Replies TakeReplies() { return std::exchange(replies_, {}); }
   /// The engine has frozen its state.
   void NoteSnapshot();
 
-  void Reply(const door::ReturnAddress& to, const api::ReplyBody& body) override;
-  void HandOver(const door::ReturnAddress& to, api::RangePart&& part) override;
-  [[nodiscard]] bool HasRoom(const door::ReturnAddress& /*to*/) const override {
+  void Reply(const engine::ReturnAddress& to, const api::ReplyBody& body) override;
+  void ReplyWithRange(const engine::ReturnAddress& to, api::RangePart&& part) override;
+  [[nodiscard]] bool CanReply(const engine::ReturnAddress& /*to*/) const override {
     return random_->Chance(0.9);
   }
-  void Owe(door::InboundCall call) override;
-  void Pay(const std::function<std::size_t(door::InboundCall&)>& serve,
-           const std::function<bool()>& time_is_up) override;
+  void Defer(engine::InboundCall call) override;
+  void ServeDeferred(const std::function<std::size_t(engine::InboundCall&)>& serve,
+                     const std::function<bool()>& time_is_up) override;
 
  private:
-  void Queue(const door::ReturnAddress& to, api::ReplyBody body);
+  void Queue(const engine::ReturnAddress& to, api::ReplyBody body);
 
   World* world_;
   engine::Environment* env_;

@@ -21,7 +21,7 @@ Process::Process(World* world, NodeId id)
       random_(world->options_.seed * 2'750'159 + node_.life * 32 + id),
       env_{World::IdOf(id), node_.machine.get(), this, this},
       calls_(&env_, node_.replica.get(), (node_.life * 32 + id) << 32,
-             {.serve = [this](door::InboundCall& call) { return Serve(call); },
+             {.serve = [this](engine::InboundCall& call) { return Serve(call); },
               .prove = [this](const auto& limit) { world_.ComputeStatements(id_, limit); }}) {
   env_.sizes = {.undo_bytes = kUndoLimits.at(random_.Below(kUndoLimits.size())),
                 .filter_bits = random_.Below(2) * 256,
@@ -134,7 +134,7 @@ engine::TimeIsUp Process::Limit(Micros time) {
   };
 }
 
-std::size_t Process::Serve(door::InboundCall& call) {
+std::size_t Process::Serve(engine::InboundCall& call) {
   api::Welcome welcome;
   if (std::holds_alternative<api::ChainCall>(call.body)) {
     std::size_t blocks = 0;

@@ -50,7 +50,7 @@ class Process final : engine::TurnHost, engine::Clock, engine::Storage {
   [[nodiscard]] bool IsReclaimingIndex() const override { return false; }
 
   /// Serves a Hello, or spends the time that a call for the chain takes.
-  std::size_t Serve(door::InboundCall& call);
+  std::size_t Serve(engine::InboundCall& call);
 
   World& world_;
   const NodeId id_;

@@ -356,7 +356,7 @@ std::optional<paxos::Blocks> World::ReadBlocks(NodeId id, const replica::ServeBl
 
 // --- clients
 
-bool World::Call(NodeId id, door::InboundCall call, OnReply on_reply) {
+bool World::Call(NodeId id, engine::InboundCall call, OnReply on_reply) {
   if (!Up(id)) {
     return false;
   }

@@ -16,10 +16,10 @@
 #include <vector>
 
 #include "base/common/by_node.h"
+#include "core/engine/clients.h"
 #include "core/kv/table.h"
 #include "core/replica/lane.h"
 #include "core/replica/replica.h"
-#include "node/door/door.h"
 #include "sim/agenda.h"
 #include "sim/checkpoint_maker.h"
 #include "sim/disk.h"
@@ -200,7 +200,7 @@ class World {
   // Clients: a call at a node; the answer comes later, or never. Returns false if the node is down.
   using OnAnswer = std::function<void(const api::Answer&)>;
   using OnReply = std::function<void(api::ReplyBody)>;
-  bool Call(NodeId node, door::InboundCall call, OnReply on_reply);
+  bool Call(NodeId node, engine::InboundCall call, OnReply on_reply);
   bool Write(NodeId node, const Request& request, OnAnswer on_answer, bool awaits_apply = false);
   bool Read(NodeId node, const std::string& key, OnAnswer on_answer);
   bool AskLease(NodeId node, const api::LeaseCall& lease, OnAnswer on_answer);

@@ -36,7 +36,7 @@ bool AwaitsALeader(const api::CallBody& call) {
 
 /// Whether the caller will probably read what the next changes replace: previous values, the result of a
 /// transaction, or further pages of a list.
-bool LeadsToRecentReads(const door::InboundCall& call) {
+bool LeadsToRecentReads(const InboundCall& call) {
   if (const auto* const range = std::get_if<api::RangeCall>(&call.body)) {
     return range->with_previous || (!call.needs_authors && range->limit > 1);
   }
@@ -46,11 +46,11 @@ bool LeadsToRecentReads(const door::InboundCall& call) {
 
 }  // namespace
 
-void Calls::Take(door::InboundCall&& call) {
-  door::Door& door = *env_->door;
+void Calls::Take(InboundCall&& call) {
+  Clients& clients = *env_->clients;
   if ((NeedsAMember(call.body) && replica_->removed() != 0) ||
       (call.may_be_astray && AwaitsALeader(call.body))) {
-    door.Reply(
+    clients.Reply(
         call.address,
         api::Answer{Code::kUnavailable, replica_->Report().words, 0, {}, replica_->LeaderHint()});
     return;
@@ -60,15 +60,15 @@ void Calls::Take(door::InboundCall&& call) {
   }
   if (auto* const write = std::get_if<api::Write>(&call.body)) {
     replica_->Submit(Begin(call, RequestKind::kWrite), std::move(write->request));
-  } else if (std::holds_alternative<api::Read>(call.body) && door.HasRoom(call.address) &&
+  } else if (std::holds_alternative<api::Read>(call.body) && clients.CanReply(call.address) &&
              !env_->machine->paused()) {
     BeginGet(call);
   } else {
-    door.Owe(std::move(call));
+    clients.Defer(std::move(call));
   }
 }
 
-replica::Token Calls::Begin(const door::InboundCall& call, RequestKind kind) {
+replica::Token Calls::Begin(const InboundCall& call, RequestKind kind) {
   const Micros now = env_->clock->Now();
   const auto* const manage = std::get_if<api::ManageCall>(&call.body);
   const bool awaits_apply = call.awaits_apply && (kind == RequestKind::kWrite ||
@@ -77,10 +77,10 @@ replica::Token Calls::Begin(const door::InboundCall& call, RequestKind kind) {
   return open_.emplace(NewToken(), OpenRequest{call.address, kind, now, awaits_apply}).first->first;
 }
 
-void Calls::BeginGet(door::InboundCall& call) {
+void Calls::BeginGet(InboundCall& call) {
   std::string& key = std::get<api::Read>(call.body).key;
   // The current value shows how much space the reply will need.
-  env_->door->Await(&call.address, kSmallReply + env_->machine->store().SizeOf(key));
+  env_->clients->ReserveReply(&call.address, kSmallReply + env_->machine->store().SizeOf(key));
   replica_->Read(Begin(call, RequestKind::kRead), std::move(key), call.author());
 }
 
@@ -94,13 +94,13 @@ bool Calls::Answer(replica::LocalAnswer answer) {
   if (open.awaits_apply && answer.answer.slot > env_->machine->applied()) {
     held_.Hold(open.from, std::move(answer.answer), env_->clock->Now());
   } else {
-    env_->door->Reply(open.from, std::move(answer.answer));
+    env_->clients->Reply(open.from, std::move(answer.answer));
   }
   return true;
 }
 
 void Calls::EndTurn() {
-  door::Door& door = *env_->door;
+  Clients& clients = *env_->clients;
   const Micros now = env_->clock->Now();
   if (now < expects_writes_until_ || watches_.size() > 0) {
     replica_->NoteWatched();
@@ -111,8 +111,8 @@ void Calls::EndTurn() {
   }
   reads_.Work(now);
   if (!env_->machine->paused()) {
-    for (door::InboundCall& call : std::exchange(paused_, {})) {
-      door.Owe(std::move(call));
+    for (InboundCall& call : std::exchange(paused_, {})) {
+      clients.Defer(std::move(call));
     }
   }
   // Each kind of work has its own time limit, so that an index that takes minutes delays no other call.
@@ -120,15 +120,15 @@ void Calls::EndTurn() {
   watches_.Work(now, history_limit);
   index_.Work(now, history_limit);
   hooks_.prove(env_->clock->Limit(kQuestionsTime / 2));
-  if (door.OwesNow()) {
+  if (clients.CanServeDeferred()) {
     const TimeIsUp time_is_up = env_->clock->Limit(kQuestionsTime / 2);
-    door.Pay([&](door::InboundCall& call) { return Serve(call, time_is_up); }, time_is_up);
+    clients.ServeDeferred([&](InboundCall& call) { return Serve(call, time_is_up); }, time_is_up);
     reads_.RequestReadPoints([this](const Author& author) {
       replica_->FindReadPoint(next_token_, author);
       return NewToken();
     });
   }
-  door.Flush();
+  clients.Flush();
 }
 
 void Calls::WorkAhead() {
@@ -140,7 +140,7 @@ void Calls::WorkAhead() {
   }
 }
 
-std::size_t Calls::Serve(door::InboundCall& call, const TimeIsUp& time_is_up) {
+std::size_t Calls::Serve(InboundCall& call, const TimeIsUp& time_is_up) {
   if (env_->machine->paused() && ReadsTheStore(call.body)) {
     paused_.push_back(std::move(call));
     return 0;
@@ -165,7 +165,7 @@ std::size_t Calls::Serve(door::InboundCall& call, const TimeIsUp& time_is_up) {
   return kSmallReply;
 }
 
-std::size_t Calls::ServeStaleGet(const door::InboundCall& call) {
+std::size_t Calls::ServeStaleGet(const InboundCall& call) {
   const kv::StateMachine& machine = *env_->machine;
   api::Answer answer{Code::kOk,         {}, machine.applied(), {}, replica_->LeaderHint(),
                      machine.revision()};
@@ -176,7 +176,7 @@ std::size_t Calls::ServeStaleGet(const door::InboundCall& call) {
     answer.message = "there is no such key at node " + std::to_string(env_->node);
   }
   const std::size_t bytes = kSmallReply + answer.value.size();
-  env_->door->Reply(call.address, std::move(answer));
+  env_->clients->Reply(call.address, std::move(answer));
   return bytes;
 }
 

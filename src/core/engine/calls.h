@@ -19,14 +19,14 @@ namespace cairn::engine {
 class Calls {
  public:
   struct OpenRequest {
-    door::ReturnAddress from;
+    ReturnAddress from;
     RequestKind kind;
     Micros since;
     bool awaits_apply;
   };
   struct Hooks {
     /// Serves a call that the engine does not know, and returns the approximate size of the reply.
-    std::function<std::size_t(door::InboundCall&)> serve;
+    std::function<std::size_t(InboundCall&)> serve;
     /// Works on proofs, once in each turn.
     std::function<void(const TimeIsUp&)> prove;
     /// Sees each answer of the replica before its client does, and may change it.
@@ -37,7 +37,7 @@ class Calls {
       : env_(env), replica_(replica), hooks_(std::move(hooks)), next_token_(first_token) {}
 
   /// Takes a call whose permission has been checked.
-  void Take(door::InboundCall&& call);
+  void Take(InboundCall&& call);
   /// Passes an answer of the replica to its client. Returns false if no call has its token.
   bool Answer(replica::LocalAnswer answer);
   /// Serves the queued calls as far as the time allows, and sends all replies. Call it after each turn.
@@ -48,7 +48,7 @@ class Calls {
   /// Whether the next EndTurn has work even without a new event.
   [[nodiscard]] bool HasWork() const {
     return watches_.HasWork() || index_.HasWork() || replica_->statements().HasWork() ||
-           env_->door->OwesNow();
+           env_->clients->CanServeDeferred();
   }
   /// Whether a request to the replica has no reply yet.
   [[nodiscard]] bool HasOpenRequests() const { return !open_.empty() || !held_.empty(); }
@@ -61,18 +61,18 @@ class Calls {
 
  private:
   /// Records a request that the replica will answer, and returns its token.
-  replica::Token Begin(const door::InboundCall& call, RequestKind kind);
-  void BeginGet(door::InboundCall& call);
-  std::size_t Serve(door::InboundCall& call, const TimeIsUp& time_is_up);
-  std::size_t ServeStaleGet(const door::InboundCall& call);
+  replica::Token Begin(const InboundCall& call, RequestKind kind);
+  void BeginGet(InboundCall& call);
+  std::size_t Serve(InboundCall& call, const TimeIsUp& time_is_up);
+  std::size_t ServeStaleGet(const InboundCall& call);
 
   const Environment* env_;
   replica::Replica* replica_;
   Hooks hooks_;
   replica::Token next_token_;
   std::unordered_map<replica::Token, OpenRequest> open_;
-  std::vector<door::InboundCall> paused_;  // These reads wait for the end of a half-applied block.
-  HeldWrites held_{env_->door};
+  std::vector<InboundCall> paused_;  // These reads wait for the end of a half-applied block.
+  HeldWrites held_{env_->clients};
   Micros expects_writes_until_ = 0;
   RangeReplies replies_{env_};
   IndexKeeper index_{env_, &replies_};

@@ -1,16 +1,16 @@
 #pragma once
 // The clock and the stored data, as the engine sees them. The node implements these interfaces with the
-// system and RocksDB, and the simulator in memory. The turn has a third interface (turn.h).
+// system and RocksDB, and the simulator in memory. The other interfaces are in clients.h and turn.h.
 
 #include <functional>
 #include <memory>
 #include <span>
 
+#include "core/engine/clients.h"
 #include "core/kv/base.h"
 #include "core/kv/effects_sweep.h"
 #include "core/kv/part_limits.h"
 #include "core/kv/state_machine.h"
-#include "node/door/door.h"
 
 namespace cairn::engine {
 
@@ -66,7 +66,7 @@ struct Environment {
   kv::StateMachine* machine = nullptr;
   Clock* clock = nullptr;
   Storage* storage = nullptr;
-  door::Door* door = nullptr;
+  Clients* clients = nullptr;
   Sizes sizes = {};
 };
 

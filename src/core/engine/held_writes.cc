@@ -4,7 +4,7 @@
 
 namespace cairn::engine {
 
-void HeldWrites::Hold(const door::ReturnAddress& to, api::Answer answer, Micros now) {
+void HeldWrites::Hold(const ReturnAddress& to, api::Answer answer, Micros now) {
   const Slot slot = answer.slot;
   held_.emplace(slot, Held{to, std::move(answer), now + kMostHeld});
 }
@@ -13,7 +13,7 @@ void HeldWrites::Release(Slot applied, Micros now) {
   std::erase_if(held_, [&](const auto& one) {
     const bool is_due = one.first <= applied || now >= one.second.until;
     if (is_due) {
-      door_->Reply(one.second.to, one.second.answer);
+      clients_->Reply(one.second.to, one.second.answer);
     }
     return is_due;
   });

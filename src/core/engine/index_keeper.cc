@@ -98,7 +98,7 @@ bool IndexKeeper::Lags(const Status& read) const {
   return read.code() == Code::kUnavailable && index_ && index_->slot() < env_->machine->applied();
 }
 
-std::size_t IndexKeeper::WaitOrRefuse(door::InboundCall& call, const Status& error) {
+std::size_t IndexKeeper::WaitOrRefuse(InboundCall& call, const Status& error) {
   if (!Lags(error)) {
     return replies_->Refuse(call, error);
   }

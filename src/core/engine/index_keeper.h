@@ -27,7 +27,7 @@ class IndexKeeper {
                                             const kv::PartLimits& limits,
                                             const TimeIsUp& time_is_up);
   /// Handles an error of Read: the call waits if the index lags, and is refused otherwise.
-  std::size_t WaitOrRefuse(door::InboundCall& call, const Status& error);
+  std::size_t WaitOrRefuse(InboundCall& call, const Status& error);
   /// See kv::History::ChangesIn. Requires: a Read has succeeded.
   [[nodiscard]] Result<const kv::Changes*> ChangesIn(Slot slot) {
     return history_->ChangesIn(slot);
@@ -59,7 +59,7 @@ class IndexKeeper {
 
  private:
   struct Waiting {
-    door::InboundCall call;
+    InboundCall call;
     Micros deadline = 0;
   };
 

@@ -6,29 +6,29 @@
 
 namespace cairn::engine {
 
-kv::PartLimits RangeReplies::LimitsFor(const door::InboundCall& call) const {
+kv::PartLimits RangeReplies::LimitsFor(const InboundCall& call) const {
   const auto& range = std::get<api::RangeCall>(call.body);
   kv::PartLimits limits = env_->sizes.part;
   // Each part waits for a turn of the loop, so small parts fall behind busy writers.
   if (call.takes_large_parts && (range.counts_rest || range.with_previous)) {
-    limits.bytes = door::kLargePartBytes;
-    limits.block_bytes = 2 * door::kLargePartBytes;
+    limits.bytes = kLargePartBytes;
+    limits.block_bytes = 2 * kLargePartBytes;
   }
   return limits;
 }
 
-std::size_t RangeReplies::Send(const door::InboundCall& call, api::RangePart part) {
+std::size_t RangeReplies::Send(const InboundCall& call, api::RangePart part) {
   std::size_t bytes = kSmallReply;
   for (const auto* entries : {&part.entries, &part.previous}) {
     for (const api::Entry& entry : *entries) {
       bytes += kSmallReply + entry.key.size() + entry.value.size();
     }
   }
-  env_->door->HandOver(call.address, std::move(part));
+  env_->clients->ReplyWithRange(call.address, std::move(part));
   return bytes;
 }
 
-std::size_t RangeReplies::Refuse(const door::InboundCall& call, const Status& error) {
+std::size_t RangeReplies::Refuse(const InboundCall& call, const Status& error) {
   api::Answer answer{error.code(), error.message(), 0, {}};
   if (error.code() == Code::kCompacted) {
     answer.revision = kv::FirstReadable(*env_->machine, env_->storage->Base(),
@@ -37,11 +37,11 @@ std::size_t RangeReplies::Refuse(const door::InboundCall& call, const Status& er
              env_->machine->incarnations().size() > 1) {
     answer.code = Code::kUnavailable;  // Another node can read what this disk does not return.
   }
-  env_->door->Reply(call.address, std::move(answer));
+  env_->clients->Reply(call.address, std::move(answer));
   return kSmallReply;
 }
 
-bool RangeReplies::BeginWait(const door::InboundCall& call) {
+bool RangeReplies::BeginWait(const InboundCall& call) {
   if (!waiting_.Allows(call.caller.get())) {
     Refuse(call, Status::Unavailable("too many clients wait at this node for changes: ask another "
                                      "one, or again in a moment"));
@@ -51,10 +51,10 @@ bool RangeReplies::BeginWait(const door::InboundCall& call) {
   return true;
 }
 
-void RangeReplies::EndWait(door::InboundCall call, const Status& error) {
+void RangeReplies::EndWait(InboundCall call, const Status& error) {
   waiting_.Release(call.caller.get());
   if (error.ok()) {
-    env_->door->Owe(std::move(call));
+    env_->clients->Defer(std::move(call));
   } else {
     Refuse(call, error);
   }

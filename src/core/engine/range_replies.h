@@ -1,8 +1,8 @@
 #pragma once
 // Sends the replies to range calls, and bounds the number of calls that wait for a change or for the index.
 
+#include "core/engine/budget.h"
 #include "core/engine/environment.h"
-#include "node/door/budget.h"
 
 namespace cairn::engine {
 
@@ -10,7 +10,7 @@ namespace cairn::engine {
 inline constexpr std::size_t kSmallReply = 256;
 
 /// Requires: the call is an api::RangeCall, here and in all functions below.
-[[nodiscard]] inline api::RangeCall& RangeOf(door::InboundCall& call) {
+[[nodiscard]] inline api::RangeCall& RangeOf(InboundCall& call) {
   return std::get<api::RangeCall>(call.body);
 }
 
@@ -19,20 +19,20 @@ class RangeReplies {
   explicit RangeReplies(const Environment* env) : env_(env) {}
 
   /// Returns the limits for one part of the reply.
-  [[nodiscard]] kv::PartLimits LimitsFor(const door::InboundCall& call) const;
+  [[nodiscard]] kv::PartLimits LimitsFor(const InboundCall& call) const;
   /// Sends the part, and returns its approximate size.
-  std::size_t Send(const door::InboundCall& call, api::RangePart part);
+  std::size_t Send(const InboundCall& call, api::RangePart part);
   /// Sends the error, and returns its approximate size.
-  std::size_t Refuse(const door::InboundCall& call, const Status& error);
+  std::size_t Refuse(const InboundCall& call, const Status& error);
 
   /// Counts the call as waiting. If too many calls wait, it refuses the call and returns false.
-  [[nodiscard]] bool BeginWait(const door::InboundCall& call);
+  [[nodiscard]] bool BeginWait(const InboundCall& call);
   /// Ends the wait. The call gets the error, or else it is queued to be served again.
-  void EndWait(door::InboundCall call, const Status& error = Status::Ok());
+  void EndWait(InboundCall call, const Status& error = Status::Ok());
 
  private:
   const Environment* env_;
-  door::Budget waiting_{20'000};  // Each call may hold two keys.
+  Budget waiting_{20'000};  // Each call may hold two keys.
 };
 
 }  // namespace cairn::engine

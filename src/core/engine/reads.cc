@@ -22,7 +22,7 @@ bool IsOneKey(const api::RangeCall& range) { return range.to == api::KeyAfter(ra
 
 }  // namespace
 
-std::size_t Reads::Serve(door::InboundCall& call, NodeId leader, const TimeIsUp& time_is_up) {
+std::size_t Reads::Serve(InboundCall& call, NodeId leader, const TimeIsUp& time_is_up) {
   if (api::NeedsReadPoint(RangeOf(call), env_->machine->revision())) {
     new_[call.author()].push_back(std::move(call));
     return kSmallReply;
@@ -31,7 +31,7 @@ std::size_t Reads::Serve(door::InboundCall& call, NodeId leader, const TimeIsUp&
     return ServeTransaction(call, leader);
   }
   if (!kv::PrepareRange(*env_->machine, RangeOf(call))) {
-    env_->door->Owe(std::move(call));
+    env_->clients->Defer(std::move(call));
     return kMaxRangeBytes;
   }
   const VisibleRange visible(call);
@@ -50,11 +50,11 @@ std::size_t Reads::Serve(door::InboundCall& call, NodeId leader, const TimeIsUp&
                    : index_->WaitOrRefuse(call, part.status());
 }
 
-std::size_t Reads::ServeTransaction(door::InboundCall& call, NodeId leader) {
+std::size_t Reads::ServeTransaction(InboundCall& call, NodeId leader) {
   bool is_cut = false;
   api::Answer answer = kv::ReadTransaction(env_->machine, RangeOf(call).transaction, &is_cut);
   answer.leader = leader;
-  env_->door->Reply(call.address, std::move(answer));
+  env_->clients->Reply(call.address, std::move(answer));
   if (RangeOf(call).goes_on && is_cut) {
     // An empty read keeps this state, from which the caller reads the missing entries.
     (void)ReadPresent({.from = "-", .to = "-", .goes_on = true}, {});
@@ -190,11 +190,11 @@ bool Reads::TakeReadPoint(const replica::LocalAnswer& answer) {
     return false;
   }
   const Micros deadline = env_->clock->Now() + kReadPointTimeout;
-  for (door::InboundCall& call : requested.mapped()) {
+  for (InboundCall& call : requested.mapped()) {
     if (answer.answer.code == Code::kOk) {
       waiting_.push_back({std::move(call), answer.answer.slot, deadline});
     } else {
-      env_->door->Reply(call.address, answer.answer);
+      env_->clients->Reply(call.address, answer.answer);
     }
   }
   return true;
@@ -210,15 +210,15 @@ void Reads::Work(Micros now) {
   std::erase_if(waiting_, [&](Waiting& waiting) {
     if (applied >= waiting.read_point) {
       RangeOf(waiting.call).stale = true;  // The local state is new enough.
-      env_->door->Owe(std::move(waiting.call));
+      env_->clients->Defer(std::move(waiting.call));
       return true;
     }
     if (now >= waiting.deadline) {
       const char* const message =
           "this node has not yet caught up with the others: ask another one, or try again in a "
           "moment";
-      env_->door->Reply(waiting.call.address,
-                        api::Answer{Code::kUnavailable, message, applied, {}});
+      env_->clients->Reply(waiting.call.address,
+                           api::Answer{Code::kUnavailable, message, applied, {}});
     }
     return now >= waiting.deadline;
   });

@@ -24,7 +24,7 @@ class Reads {
       : env_(env), replies_(replies), index_(index), snapshots_(env) {}
 
   /// Replies to the range call or lets it wait, and returns the approximate size of the reply.
-  std::size_t Serve(door::InboundCall& call, NodeId leader, const TimeIsUp& time_is_up);
+  std::size_t Serve(InboundCall& call, NodeId leader, const TimeIsUp& time_is_up);
   /// Returns the sources from which statements read blocks and entries. They refer to `time_is_up`.
   [[nodiscard]] replica::StatementSources ForStatements(const TimeIsUp& time_is_up);
   /// Turns the undo log on for at least this time. It costs each put a read.
@@ -39,7 +39,7 @@ class Reads {
 
  private:
   struct Waiting {
-    door::InboundCall call;
+    InboundCall call;
     Slot read_point = 0;
     Micros deadline = 0;
   };
@@ -49,7 +49,7 @@ class Reads {
     Micros until = 0;
   };
 
-  std::size_t ServeTransaction(door::InboundCall& call, NodeId leader);
+  std::size_t ServeTransaction(InboundCall& call, NodeId leader);
   /// Chooses the source, and reads one part from it. Returns nothing if only the index has the revision.
   [[nodiscard]] std::optional<api::RangePart> ReadRecent(const api::RangeCall& range,
                                                          bool may_rewind,
@@ -69,8 +69,8 @@ class Reads {
   Snapshots snapshots_;
   RangeCounts counts_;
   // A linearizable read passes through these three in order.
-  std::map<Author, std::vector<door::InboundCall>> new_;
-  std::map<replica::Token, std::vector<door::InboundCall>> requested_;
+  std::map<Author, std::vector<InboundCall>> new_;
+  std::map<replica::Token, std::vector<InboundCall>> requested_;
   std::vector<Waiting> waiting_;
   Micros undo_until_ = 0;    // 0: the undo log is off.
   Revision undo_since_ = 0;  // The revision at which it was turned on.

@@ -4,8 +4,7 @@
 
 namespace cairn::engine {
 
-VisibleRange::VisibleRange(const door::InboundCall& call)
-    : whole_(std::get<api::RangeCall>(call.body)) {
+VisibleRange::VisibleRange(const InboundCall& call) : whole_(std::get<api::RangeCall>(call.body)) {
   if (whole_.lease == 0 || call.caller == nullptr || whole_.view > api::View::kAt ||
       api::Covers(*call.caller, whole_.from, whole_.to)) {
     return;

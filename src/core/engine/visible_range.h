@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "node/door/door.h"
+#include "core/engine/clients.h"
 
 namespace cairn::engine {
 
@@ -12,7 +12,7 @@ namespace cairn::engine {
 class VisibleRange {
  public:
   /// Requires: the call is a RangeCall, and outlives this object.
-  explicit VisibleRange(const door::InboundCall& call);
+  explicit VisibleRange(const InboundCall& call);
 
   [[nodiscard]] const api::RangeCall& range() const { return piece_ ? *piece_ : whole_; }
   /// Makes the part that ends this piece point to the next one.

@@ -9,7 +9,7 @@
 namespace cairn::engine {
 namespace {
 
-auto CallIdOfWatch(const door::ReturnAddress& address) {
+auto CallIdOfWatch(const ReturnAddress& address) {
   return std::tuple(address.door, address.connection, address.call_id);
 }
 
@@ -77,16 +77,16 @@ WaitingWatches::WaitingWatches() : by_range_(std::make_unique<RangeTree>()) {}
 
 WaitingWatches::~WaitingWatches() = default;
 
-void WaitingWatches::Add(door::InboundCall call, Micros deadline) {
+void WaitingWatches::Add(InboundCall call, Micros deadline) {
   const Id id(deadline, next_serial_++);
-  const door::InboundCall& stored = by_deadline_.emplace(id, std::move(call)).first->second;
+  const InboundCall& stored = by_deadline_.emplace(id, std::move(call)).first->second;
   by_range_->Insert(std::get<api::RangeCall>(stored.body), id);
   by_call_[CallIdOfWatch(stored.address)] = id;
 }
 
-door::InboundCall WaitingWatches::Take(Id id) {
+InboundCall WaitingWatches::Take(Id id) {
   auto entry = by_deadline_.extract(id);
-  door::InboundCall& call = entry.mapped();
+  InboundCall& call = entry.mapped();
   by_range_->Erase(std::get<api::RangeCall>(call.body), id);
   by_call_.erase(CallIdOfWatch(call.address));
   return std::move(call);
@@ -111,7 +111,7 @@ WaitingWatches::Calls WaitingWatches::TakeDue(Micros now) {
   return calls;
 }
 
-WaitingWatches::Calls WaitingWatches::TakeCall(const door::ReturnAddress& address) {
+WaitingWatches::Calls WaitingWatches::TakeCall(const ReturnAddress& address) {
   Calls calls;
   if (const auto found = by_call_.find(CallIdOfWatch(address)); found != by_call_.end()) {
     calls.push_back(Take(found->second));

@@ -13,13 +13,13 @@
 #include <utility>
 #include <vector>
 
-#include "node/door/door.h"
+#include "core/engine/clients.h"
 
 namespace cairn::engine {
 
 class WaitingWatches {
  public:
-  using Calls = std::vector<door::InboundCall>;
+  using Calls = std::vector<InboundCall>;
 
   WaitingWatches();
   ~WaitingWatches();
@@ -27,7 +27,7 @@ class WaitingWatches {
   WaitingWatches& operator=(const WaitingWatches&) = delete;
 
   /// Requires: the body of the call is an api::RangeCall.
-  void Add(door::InboundCall call, Micros deadline);
+  void Add(InboundCall call, Micros deadline);
 
   /// Removes and returns the watches whose ranges overlap the keys from `first` to `last`, inclusive.
   [[nodiscard]] Calls TakeOverlapping(std::string_view first, std::string_view last);
@@ -35,7 +35,7 @@ class WaitingWatches {
   [[nodiscard]] Calls TakeDue(Micros now);
   /// Removes and returns the watch with this address, if there is one. If a client uses one call id for
   /// several open watches, this function may miss them; the other functions still find them.
-  [[nodiscard]] Calls TakeCall(const door::ReturnAddress& address);
+  [[nodiscard]] Calls TakeCall(const ReturnAddress& address);
   /// Removes and returns all watches.
   [[nodiscard]] Calls TakeAll();
 
@@ -47,9 +47,9 @@ class WaitingWatches {
   using CallId = std::tuple<std::size_t, std::uint64_t, std::uint64_t>;  // door, connection, call
   class RangeTree;
 
-  door::InboundCall Take(Id id);
+  InboundCall Take(Id id);
 
-  std::map<Id, door::InboundCall> by_deadline_;
+  std::map<Id, InboundCall> by_deadline_;
   std::map<CallId, Id> by_call_;
   std::unique_ptr<RangeTree> by_range_;  // Holds views of the keys in by_deadline_.
   std::uint64_t next_serial_ = 0;

@@ -13,7 +13,7 @@ constexpr Micros kFollowFor = 5 * kSecond;
 
 }  // namespace
 
-std::size_t Watches::Serve(door::InboundCall& call, bool gets_changes, const TimeIsUp& time_is_up) {
+std::size_t Watches::Serve(InboundCall& call, bool gets_changes, const TimeIsUp& time_is_up) {
   api::RangeCall& range = RangeOf(call);
   const Revision seen = call.seen_by_client.value_or(range.revision + (range.place > 0 ? 1 : 0));
   // A waiting watch may have moved into revisions that a restore then puts in doubt. It can continue
@@ -69,9 +69,9 @@ void Watches::Work(Micros now, const TimeIsUp& time_is_up) {
     return;
   }
   ReportProgress(waiting_.TakeDue(now));
-  std::vector<door::ReturnAddress> hurried;
-  env_->door->ListHurried(&hurried);
-  for (const door::ReturnAddress& call : hurried) {
+  std::vector<ReturnAddress> hurried;
+  env_->clients->ListInterrupted(&hurried);
+  for (const ReturnAddress& call : hurried) {
     ReportProgress(waiting_.TakeCall(call));
   }
 }
@@ -100,14 +100,14 @@ bool Watches::FollowBlock() {
 }
 
 void Watches::ReportProgress(WaitingWatches::Calls calls) {
-  for (door::InboundCall& call : calls) {
+  for (InboundCall& call : calls) {
     RangeOf(call).wait_ms = 0;
   }
   Wake(std::move(calls));
 }
 
 void Watches::Wake(WaitingWatches::Calls calls) {
-  for (door::InboundCall& call : calls) {
+  for (InboundCall& call : calls) {
     if (api::RangeCall& range = RangeOf(call); range.revision < revision_) {
       range.revision = revision_;
       range.place = 0;

@@ -16,7 +16,7 @@ class Watches {
 
   /// Replies to the call or lets it wait, and returns the approximate size of the reply. `gets_changes` says
   /// whether this node will learn of new blocks.
-  std::size_t Serve(door::InboundCall& call, bool gets_changes, const TimeIsUp& time_is_up);
+  std::size_t Serve(InboundCall& call, bool gets_changes, const TimeIsUp& time_is_up);
   /// Wakes the watches whose ranges have changed, or whose time is over. Call it in each turn, before Serve.
   void Work(Micros now, const TimeIsUp& time_is_up);
 

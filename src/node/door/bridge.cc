@@ -21,7 +21,7 @@
 namespace cairn::door {
 namespace {
 
-// Bytes of replies that Pay may create in one turn.
+// Bytes of replies that ServeDeferred may create in one turn.
 constexpr std::size_t kPaidBytesATurn = std::size_t{4} << 20;
 // Bytes of replies by which the node may be ahead of the loop.
 constexpr std::size_t kMostCrossingBytes = std::size_t{16} << 20;
@@ -391,7 +391,7 @@ std::optional<InboundCall> Bridge::Next() {
   return std::nullopt;
 }
 
-void Bridge::ListHurried(std::vector<ReturnAddress>* calls) {
+void Bridge::ListInterrupted(std::vector<ReturnAddress>* calls) {
   std::erase_if(node_.hurried, [this](const ReturnAddress& call) {
     return node_.open[call.connection].id != call.call_id;
   });
@@ -400,15 +400,15 @@ void Bridge::ListHurried(std::vector<ReturnAddress>* calls) {
 
 bool Bridge::IsAhead() const { return crossing_bytes_ >= kMostCrossingBytes; }
 
-bool Bridge::HasRoom(const ReturnAddress& /*to*/) const { return !IsAhead() && !delays(); }
+bool Bridge::CanReply(const ReturnAddress& /*to*/) const { return !IsAhead() && !delays(); }
 
-bool Bridge::OwesNow() const {
+bool Bridge::CanServeDeferred() const {
   return !IsAhead() && (!node_.owed.empty() || (!node_.parked.empty() && !crowded()));
 }
 
-void Bridge::Pay(const std::function<std::size_t(InboundCall&)>& serve,
-                 const std::function<bool()>& time_is_up) {
-  for (std::size_t bytes = 0; OwesNow() && bytes < kPaidBytesATurn && !time_is_up();) {
+void Bridge::ServeDeferred(const std::function<std::size_t(InboundCall&)>& serve,
+                           const std::function<bool()>& time_is_up) {
+  for (std::size_t bytes = 0; CanServeDeferred() && bytes < kPaidBytesATurn && !time_is_up();) {
     const bool has_waited = !node_.parked.empty() && !crowded();
     std::deque<InboundCall>& queue = has_waited ? node_.parked : node_.owed;
     InboundCall call = std::move(queue.front());
@@ -435,7 +435,7 @@ void Bridge::Reply(const ReturnAddress& to, const api::ReplyBody& body) {
   Return(to, api::ReplyBody(body));
 }
 
-void Bridge::HandOver(const ReturnAddress& to, api::RangePart&& part) {
+void Bridge::ReplyWithRange(const ReturnAddress& to, api::RangePart&& part) {
   Return(to, std::move(part));
 }
 

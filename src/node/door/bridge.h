@@ -99,17 +99,17 @@ class Bridge : public Door {
   void Flush() override;
   std::optional<InboundCall> Next() override;
   void Reply(const ReturnAddress& to, const api::ReplyBody& body) override;
-  void HandOver(const ReturnAddress& to, api::RangePart&& part) override;
+  void ReplyWithRange(const ReturnAddress& to, api::RangePart&& part) override;
   void SetCallers(Callers callers, bool plain_links) override;
   void SetFormed(const Hash& /*block_1*/) override {}
   void SetFacts(const NodeFacts& facts) override;
-  void ListHurried(std::vector<ReturnAddress>* calls) override;
-  [[nodiscard]] bool HasRoom(const ReturnAddress& /*to*/) const override;
-  void Await(ReturnAddress* /*to*/, std::size_t /*bytes*/) override {}
-  void Owe(InboundCall call) override { node_.owed.push_back(std::move(call)); }
-  void Pay(const std::function<std::size_t(InboundCall&)>& serve,
-           const std::function<bool()>& time_is_up) override;
-  [[nodiscard]] bool OwesNow() const override;
+  void ListInterrupted(std::vector<ReturnAddress>* calls) override;
+  [[nodiscard]] bool CanReply(const ReturnAddress& /*to*/) const override;
+  void ReserveReply(ReturnAddress* /*to*/, std::size_t /*bytes*/) override {}
+  void Defer(InboundCall call) override { node_.owed.push_back(std::move(call)); }
+  void ServeDeferred(const std::function<std::size_t(InboundCall&)>& serve,
+                     const std::function<bool()>& time_is_up) override;
+  [[nodiscard]] bool CanServeDeferred() const override;
   [[nodiscard]] net::Traffic traffic() const override { return {}; }
   [[nodiscard]] std::uint64_t dropped() const override { return 0; }
   [[nodiscard]] std::uint64_t unsent() const override { return unsent_; }

@@ -7,62 +7,24 @@
 // does not read its replies, the door accepts no further call from it until that changes. Other
 // clients are not affected, and nothing is lost: the kernel makes the client wait.
 
-#include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "api/call.h"
 #include "api/permission.h"
 #include "base/common/status.h"
 #include "base/keys/key.h"
+#include "core/engine/clients.h"
 #include "net/wire/port.h"
 
 namespace cairn::door {
 
-/// The return address of a reply, which a node keeps until it answers the call. Only the door uses
-/// its content.
-struct ReturnAddress {
-  std::size_t door = 0;  ///< Of several doors, which one (doors.h).
-  std::uint64_t connection = 0;
-  std::uint64_t call_id = 0;
-  bool delimited = false;   ///< The client's socket needs an empty frame before the reply.
-  std::size_t bytes = 0;    ///< Size of the call, as counted for its connection.
-  std::size_t awaited = 0;  ///< Size that is reserved for the reply.
-  bool old_client = false;  ///< It speaks version 2 of cairn's protocol.
-  ClusterVersion speaks = kNewestVersion;  ///< The greatest cluster version that the client reads.
-  /// Set for the transaction of an older client: whether its branches `then` and `otherwise` write.
-  std::optional<std::pair<bool, bool>> txn_writes = {};
-  /// The operation that the client has sent, if a failed condition means that its append is refused.
-  std::optional<Op> unconditional_op = {};
-};
-
-struct InboundCall {
-  ReturnAddress address;
-  api::CallBody body;
-  /// Who asks; null: the links have no keys, and everybody may do everything.
-  std::shared_ptr<const api::Caller> caller = nullptr;
-  std::string remote = {};  ///< The caller's IP address, for people; only set with a caller.
-  /// A write or a change of the members is answered once this node has applied it, so that a stale read here sees it. A node that
-  /// can't apply it in time sends the same answer nevertheless.
-  bool awaits_apply = false;
-  /// The client names a block 1, and the node does not know its own yet: it may be of another cluster.
-  bool may_be_astray = false;
-  /// Whether replaced values in a range need their time and author. Only the version index has those.
-  bool needs_authors = true;
-  /// The reply crosses no network as it is, so lists and events may come in parts of kLargePartBytes.
-  bool takes_large_parts = false;
-  /// For a watch that has waited: the last revision of which its client has seen anything.
-  std::optional<Revision> seen_by_client = std::nullopt;
-
-  [[nodiscard]] Author author() const { return caller == nullptr ? Author{} : caller->author; }
-};
-inline constexpr std::size_t kLargePartBytes = std::size_t{1} << 20;
+using engine::InboundCall;
+using engine::ReturnAddress;
 
 /// The state of a node that a door reports in the headers of its responses.
 struct NodeFacts {
@@ -87,17 +49,13 @@ struct NodeFacts {
 /// The clients that a door knows, by their keys.
 using Callers = std::map<keys::PublicKey, std::shared_ptr<const api::Caller>>;
 
-class Door : public net::Port {
+class Door : public net::Port, public engine::Clients {
  public:
   /// Returns the next call; nothing if there is none, or if too many were refused on the way. Each
   /// returned call must get exactly one reply.
   virtual std::optional<InboundCall> Next() = 0;
-  /// Queues the reply; the next Flush sends it.
-  virtual void Reply(const ReturnAddress& to, const api::ReplyBody& body) = 0;
-  /// Like Reply, for a large reply that the door may keep without a copy.
-  virtual void HandOver(const ReturnAddress& to, api::RangePart&& part) {
-    Reply(to, std::move(part));
-  }
+  /// Overrides the method of both base classes.
+  void Flush() override {}
   /// From now on knows these clients, and closes the connections of all others, and of those whose
   /// rights have changed. `plain_links`: clients without keys are accepted, too. No effect if the
   /// cluster has no keys; if it has, the door answers nobody before the first call.
@@ -108,26 +66,6 @@ class Door : public net::Port {
   virtual void SetFormed(const Hash& block_1) = 0;
   /// The node calls this when the facts have changed, before any reply that rests on the change.
   virtual void SetFacts(const NodeFacts& /*facts*/) {}
-  /// Appends the open calls that are to wait no longer: their client has gone, or asks for the progress
-  /// of a watch. The node asks in each turn; list a call until it has its reply. A watch is answered as
-  /// if its `wait_ms` were over. Other calls end within their own short bounds.
-  virtual void ListHurried(std::vector<ReturnAddress>* /*calls*/) {}
-
-  /// Whether there is room for another reply now. There is none for a client that does not read its
-  /// replies or that is still owed replies, and none for any client if all replies together take
-  /// too much memory.
-  [[nodiscard]] virtual bool HasRoom(const ReturnAddress& to) const = 0;
-  /// Reserves room for a reply of this size.
-  virtual void Await(ReturnAddress* to, std::size_t bytes) = 0;
-  /// Call this instead of Reply to postpone a call. It is served once there is room for a reply.
-  virtual void Owe(InboundCall call) = 0;
-  /// Serves the postponed calls, one of each connection in turn, while clients read their replies,
-  /// memory suffices and time is left. `serve` replies, or makes sure that a reply follows; it
-  /// returns the size of the reply in bytes.
-  virtual void Pay(const std::function<std::size_t(InboundCall&)>& serve,
-                   const std::function<bool()>& time_is_up) = 0;
-  /// Whether Pay has work now.
-  [[nodiscard]] virtual bool OwesNow() const = 0;
 
   /// Once the node is leaving: whether clients still wait for responses that the door has not sent.
   [[nodiscard]] virtual bool IsDraining() const { return false; }

@@ -67,8 +67,8 @@ void Doors::Reply(const ReturnAddress& to, const api::ReplyBody& body) {
   doors_[to.door]->Reply(to, body);
 }
 
-void Doors::HandOver(const ReturnAddress& to, api::RangePart&& part) {
-  doors_[to.door]->HandOver(to, std::move(part));
+void Doors::ReplyWithRange(const ReturnAddress& to, api::RangePart&& part) {
+  doors_[to.door]->ReplyWithRange(to, std::move(part));
 }
 
 void Doors::SetCallers(Callers callers, bool plain_links) {
@@ -99,38 +99,40 @@ bool Doors::IsDraining() const {
   return std::ranges::any_of(doors_, [](const auto& door) { return door->IsDraining(); });
 }
 
-void Doors::ListHurried(std::vector<ReturnAddress>* calls) {
+void Doors::ListInterrupted(std::vector<ReturnAddress>* calls) {
   for (std::size_t at = 0; at < doors_.size(); ++at) {
     std::size_t next = calls->size();
-    doors_[at]->ListHurried(calls);
+    doors_[at]->ListInterrupted(calls);
     for (; next < calls->size(); ++next) {
       (*calls)[next].door = at;
     }
   }
 }
 
-bool Doors::HasRoom(const ReturnAddress& to) const { return doors_[to.door]->HasRoom(to); }
+bool Doors::CanReply(const ReturnAddress& to) const { return doors_[to.door]->CanReply(to); }
 
-void Doors::Await(ReturnAddress* to, std::size_t bytes) { doors_[to->door]->Await(to, bytes); }
-
-void Doors::Owe(InboundCall call) {
-  const std::size_t door = call.address.door;
-  doors_[door]->Owe(std::move(call));
+void Doors::ReserveReply(ReturnAddress* to, std::size_t bytes) {
+  doors_[to->door]->ReserveReply(to, bytes);
 }
 
-void Doors::Pay(const std::function<std::size_t(InboundCall&)>& serve,
-                const std::function<bool()>& time_is_up) {
+void Doors::Defer(InboundCall call) {
+  const std::size_t door = call.address.door;
+  doors_[door]->Defer(std::move(call));
+}
+
+void Doors::ServeDeferred(const std::function<std::size_t(InboundCall&)>& serve,
+                          const std::function<bool()>& time_is_up) {
   first_paid_ = (first_paid_ + 1) % doors_.size();
   for (std::size_t i = 0; i < doors_.size(); ++i) {
     Door& door = *doors_[(first_paid_ + i) % doors_.size()];
-    if (door.OwesNow()) {
-      door.Pay(serve, time_is_up);
+    if (door.CanServeDeferred()) {
+      door.ServeDeferred(serve, time_is_up);
     }
   }
 }
 
-bool Doors::OwesNow() const {
-  return std::ranges::any_of(doors_, [](const auto& door) { return door->OwesNow(); });
+bool Doors::CanServeDeferred() const {
+  return std::ranges::any_of(doors_, [](const auto& door) { return door->CanServeDeferred(); });
 }
 
 net::Traffic Doors::traffic() const {

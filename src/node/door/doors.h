@@ -30,18 +30,18 @@ class Doors final : public Door {
 
   std::optional<InboundCall> Next() override;
   void Reply(const ReturnAddress& to, const api::ReplyBody& body) override;
-  void HandOver(const ReturnAddress& to, api::RangePart&& part) override;
+  void ReplyWithRange(const ReturnAddress& to, api::RangePart&& part) override;
   void SetCallers(Callers callers, bool plain_links) override;
   void ListOutages(std::vector<std::string>* notes) const override;
   void SetFormed(const Hash& block_1) override;
   void SetFacts(const NodeFacts& facts) override;
-  void ListHurried(std::vector<ReturnAddress>* calls) override;
-  [[nodiscard]] bool HasRoom(const ReturnAddress& to) const override;
-  void Await(ReturnAddress* to, std::size_t bytes) override;
-  void Owe(InboundCall call) override;
-  void Pay(const std::function<std::size_t(InboundCall&)>& serve,
-           const std::function<bool()>& time_is_up) override;
-  [[nodiscard]] bool OwesNow() const override;
+  void ListInterrupted(std::vector<ReturnAddress>* calls) override;
+  [[nodiscard]] bool CanReply(const ReturnAddress& to) const override;
+  void ReserveReply(ReturnAddress* to, std::size_t bytes) override;
+  void Defer(InboundCall call) override;
+  void ServeDeferred(const std::function<std::size_t(InboundCall&)>& serve,
+                     const std::function<bool()>& time_is_up) override;
+  [[nodiscard]] bool CanServeDeferred() const override;
   [[nodiscard]] bool IsDraining() const override;
   [[nodiscard]] net::Traffic traffic() const override;
   [[nodiscard]] std::uint64_t dropped() const override;
@@ -51,7 +51,7 @@ class Doors final : public Door {
   std::vector<std::unique_ptr<Door>> doors_;
   int any_;                     // an epoll descriptor
   std::size_t next_ = 0;        // the door whose turn it is to have a call taken,
-  std::size_t first_paid_ = 0;  // and the one that Pay serves first
+  std::size_t first_paid_ = 0;  // and the one that ServeDeferred serves first
 };
 
 }  // namespace cairn::door

@@ -8,7 +8,7 @@
 
 namespace cairn::node {
 
-Status Access::Admit(door::InboundCall* call) {
+Status Access::Admit(engine::InboundCall* call) {
   auto* write = std::get_if<api::Write>(&call->body);
   auto* lease = std::get_if<api::LeaseCall>(&call->body);
   if (lease != nullptr) {
@@ -52,7 +52,7 @@ Status Access::Admit(door::InboundCall* call) {
   return allowed;
 }
 
-void Access::TranslateAnswer(const door::ReturnAddress& to, api::Answer* answer) {
+void Access::TranslateAnswer(const engine::ReturnAddress& to, api::Answer* answer) {
   if (to.unconditional_op && answer->code == Code::kConditionFailed) {
     ++denied_;
     answer->code = Code::kDenied;

@@ -19,10 +19,10 @@ class Access {
 
   /// Denied if the client may not have this. Otherwise a write has its author, and its session, from
   /// now on.
-  Status Admit(door::InboundCall* call);
+  Status Admit(engine::InboundCall* call);
   /// Reports the failure of a condition that Admit has added to an append as kDenied. Every answer to a write
   /// must pass through here.
-  void TranslateAnswer(const door::ReturnAddress& to, api::Answer* answer);
+  void TranslateAnswer(const engine::ReturnAddress& to, api::Answer* answer);
   [[nodiscard]] std::uint64_t denied() const { return denied_; }
 
  private:

@@ -24,7 +24,7 @@ constexpr std::size_t kMostBackupHolds = 64;
 
 }  // namespace
 
-bool BackupPace::Postpone(door::InboundCall& call, Micros now) {
+bool BackupPace::Postpone(engine::InboundCall& call, Micros now) {
   if (share_.IsDue(now)) {
     return false;
   }
@@ -32,8 +32,8 @@ bool BackupPace::Postpone(door::InboundCall& call, Micros now) {
   return true;
 }
 
-std::vector<door::InboundCall> BackupPace::TakeDue(Micros now) {
-  return share_.IsDue(now) ? std::exchange(postponed_, {}) : std::vector<door::InboundCall>();
+std::vector<engine::InboundCall> BackupPace::TakeDue(Micros now) {
+  return share_.IsDue(now) ? std::exchange(postponed_, {}) : std::vector<engine::InboundCall>();
 }
 
 void BackupPace::Took(Micros time, Slot applied, Micros now) {

@@ -27,16 +27,16 @@ namespace cairn::node {
 class BackupPace {
  public:
   /// Takes the call and returns true if it has to wait.
-  bool Postpone(door::InboundCall& call, Micros now);
+  bool Postpone(engine::InboundCall& call, Micros now);
   /// Returns the postponed calls once their wait is over.
-  [[nodiscard]] std::vector<door::InboundCall> TakeDue(Micros now);
+  [[nodiscard]] std::vector<engine::InboundCall> TakeDue(Micros now);
   [[nodiscard]] bool has_postponed() const { return !postponed_.empty(); }
   /// Records the processor time of a call. The next call waits only if blocks were applied since the
   /// previous call.
   void Took(Micros time, Slot applied, Micros now);
 
  private:
-  std::vector<door::InboundCall> postponed_;
+  std::vector<engine::InboundCall> postponed_;
   engine::SmallShare share_;
   Slot applied_ = 0;  // at the previous call
 };

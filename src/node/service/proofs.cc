@@ -139,14 +139,14 @@ bool MaySeeOutcome(const api::Caller& caller, const chain::SignedStatement& stat
 
 }  // namespace
 
-std::size_t Proofs::BeginReceipt(const door::InboundCall& call, Micros now) {
+std::size_t Proofs::BeginReceipt(const engine::InboundCall& call, Micros now) {
   return Begin({.from = call.address,
                 .call = std::get<api::ReceiptCall>(call.body),
                 .caller = call.caller,
                 .since = now});
 }
 
-std::size_t Proofs::BeginHead(replica::Token token, const door::InboundCall& call, Micros now) {
+std::size_t Proofs::BeginHead(replica::Token token, const engine::InboundCall& call, Micros now) {
   return Begin({.from = call.address,
                 .call = std::get<api::HeadCall>(call.body),
                 .since = now,
@@ -154,7 +154,7 @@ std::size_t Proofs::BeginHead(replica::Token token, const door::InboundCall& cal
 }
 
 std::size_t Proofs::Begin(Waiting&& waiting) {
-  door_->Await(&waiting.from, kMaxCatchUpBytes);
+  door_->ReserveReply(&waiting.from, kMaxCatchUpBytes);
   waiting_.push_back(std::move(waiting));
   return kMaxCatchUpBytes;
 }

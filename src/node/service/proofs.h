@@ -27,9 +27,9 @@ class Proofs {
       : door_(door), replica_(replica), durable_(durable), reads_(reads) {}
 
   /// Takes a ReceiptCall, and reserves room for its reply. Returns the size of that.
-  std::size_t BeginReceipt(const door::InboundCall& call, Micros now);
+  std::size_t BeginReceipt(const engine::InboundCall& call, Micros now);
   /// The same for a HeadCall. The caller asks the replica for a read point under this token.
-  std::size_t BeginHead(replica::Token token, const door::InboundCall& call, Micros now);
+  std::size_t BeginHead(replica::Token token, const engine::InboundCall& call, Micros now);
   /// False if the token belongs to no call. Otherwise the head has to cover the slot in the answer, or
   /// the client is told why there is no read point.
   bool Take(const replica::LocalAnswer& answer, Micros now);
@@ -41,7 +41,7 @@ class Proofs {
 
  private:
   struct Waiting {
-    door::ReturnAddress from;
+    engine::ReturnAddress from;
     std::variant<api::HeadCall, api::ReceiptCall> call;
     std::shared_ptr<const api::Caller> caller = nullptr;  // null: may see everything
     Micros since = 0;

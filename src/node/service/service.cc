@@ -68,7 +68,7 @@ Service::Service(door::Door* door, replica::Replica* replica, const DurableState
                }),
       env_{identity().node, durable->machine.get(), &clock_, &storage_, door},
       calls_(&env_, replica, system::RandomBits(),
-             {.serve = [this](door::InboundCall& call) { return ServeOwed(call); },
+             {.serve = [this](engine::InboundCall& call) { return ServeOwed(call); },
               .prove = [this](const auto& time_is_up) { proofs_.Serve(clock_.Now(), time_is_up); },
               .answered =
                   [this](const engine::Calls::OpenRequest& request, api::Answer* answer) {
@@ -80,7 +80,7 @@ Service::Service(door::Door* door, replica::Replica* replica, const DurableState
 
 void Service::TakeCallsWhilePaused(int most) {
   for (int i = 0; i < most; ++i) {
-    std::optional<door::InboundCall> call = door_->Next();
+    std::optional<engine::InboundCall> call = door_->Next();
     if (!call) {
       return;
     }
@@ -101,7 +101,7 @@ void Service::DeliverLastTrace() {
   const Micros began = system::MonotonicNow();
   Micros until = began + kSecond;
   const auto is_over = [&] { return system::MonotonicNow() >= until; };
-  const auto serve = [&](door::InboundCall& call) {
+  const auto serve = [&](engine::InboundCall& call) {
     const auto* const trace = std::get_if<api::TraceCall>(&call.body);
     if (trace != nullptr && access_.Admit(&call).ok()) {
       const api::TracePart part = hooks_.trace(*trace);
@@ -114,19 +114,19 @@ void Service::DeliverLastTrace() {
   };
   while (!is_over()) {
     for (auto call = door_->Next(); call && !is_over(); call = door_->Next()) {
-      door_->Owe(*std::move(call));
+      door_->Defer(*std::move(call));
     }
-    door_->Pay(serve, is_over);
+    door_->ServeDeferred(serve, is_over);
     net::WaitFor(std::array<net::Port*, 1>{door_}, /*timeout_ms=*/10, {});
   }
 }
 
 void Service::TakeCalls(int most, const std::function<bool()>& time_is_up) {
-  for (door::InboundCall& call : std::exchange(kept_, {})) {
+  for (engine::InboundCall& call : std::exchange(kept_, {})) {
     Handle(std::move(call));
   }
   for (int i = 0; i < most && !time_is_up(); ++i) {
-    std::optional<door::InboundCall> call = door_->Next();
+    std::optional<engine::InboundCall> call = door_->Next();
     if (!call) {
       return;
     }
@@ -134,7 +134,7 @@ void Service::TakeCalls(int most, const std::function<bool()>& time_is_up) {
   }
 }
 
-void Service::Handle(door::InboundCall&& call) {
+void Service::Handle(engine::InboundCall&& call) {
   if (const Status allowed = access_.Admit(&call); !allowed.ok()) {
     door_->Reply(call.address, ErrorAnswer(allowed));
     return;
@@ -149,21 +149,21 @@ void Service::TellFacts(Micros now) {
 }
 
 bool Service::HasOpenCalls() const {
-  return calls_.HasOpenRequests() || AwaitsTicks() || door_->OwesNow() || door_->IsDraining() ||
-         !replica_->Queue().empty();
+  return calls_.HasOpenRequests() || AwaitsTicks() || door_->CanServeDeferred() ||
+         door_->IsDraining() || !replica_->Queue().empty();
 }
 
 void Service::AnswerQuestions() {
   const Micros now = system::MonotonicNow();
   TellFacts(now);
-  for (door::InboundCall& call : backup_pace_.TakeDue(now)) {
-    door_->Owe(std::move(call));
+  for (engine::InboundCall& call : backup_pace_.TakeDue(now)) {
+    door_->Defer(std::move(call));
   }
   storage_.Poll();
   calls_.EndTurn();
 }
 
-std::size_t Service::ServeBackup(door::InboundCall& call) {
+std::size_t Service::ServeBackup(engine::InboundCall& call) {
   const Micros now = system::MonotonicNow();
   if (backup_pace_.Postpone(call, now)) {
     return 0;
@@ -177,7 +177,7 @@ std::size_t Service::ServeBackup(door::InboundCall& call) {
   return kMaxCatchUpBytes;
 }
 
-std::size_t Service::ServeOwed(door::InboundCall& call) {
+std::size_t Service::ServeOwed(engine::InboundCall& call) {
   return std::visit(
       [&](auto& body) -> std::size_t {
         using Body = std::decay_t<decltype(body)>;

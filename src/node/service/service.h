@@ -68,9 +68,9 @@ class Service {
  private:
   /// Tells the door what has changed since the last call.
   void TellFacts(Micros now);
-  void Handle(door::InboundCall&& call);
-  std::size_t ServeOwed(door::InboundCall& call);
-  std::size_t ServeBackup(door::InboundCall& call);
+  void Handle(engine::InboundCall&& call);
+  std::size_t ServeOwed(engine::InboundCall& call);
+  std::size_t ServeBackup(engine::InboundCall& call);
   [[nodiscard]] api::ReplyBody Serve(const api::Hello& call) const;
   [[nodiscard]] api::ReplyBody Serve(const api::StatusCall& call) const;
   [[nodiscard]] api::ReplyBody Serve(const api::ChainCall& call) const;
@@ -87,7 +87,7 @@ class Service {
   std::string cluster_name_;
   Hooks hooks_;
   /// Calls kept while paused. The door limits how many a client may have open.
-  std::vector<door::InboundCall> kept_;
+  std::vector<engine::InboundCall> kept_;
   DoorFacts facts_;
   bool leaves_ = false;
   Access access_;

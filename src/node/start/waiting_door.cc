@@ -41,7 +41,7 @@ void WaitingDoor::Serve() {
   while (!closes_) {
     net::WaitFor(ports, kDoorWaitMs, {});
     for (int i = 0; i < kRefusalsATurn; ++i) {
-      const std::optional<door::InboundCall> call = door_->Next();
+      const std::optional<engine::InboundCall> call = door_->Next();
       if (!call) {
         break;
       }

@@ -7,10 +7,10 @@ namespace cairn::door::etcd {
 OpenStreams::OpenStreams(std::size_t most_connections) {
   const net::http::ServerOptions server;
   // The server keeps half of its memory for requests for large bodies.
-  budgets_ =
-      std::make_shared<Budgets>(Budgets{.connections = Budget(most_connections),
-                                        .streams = Budget(server.most_streams),
-                                        .body_bytes = Budget(server.most_request_bytes / 2)});
+  budgets_ = std::make_shared<Budgets>(
+      Budgets{.connections = engine::Budget(most_connections),
+              .streams = engine::Budget(server.most_streams),
+              .body_bytes = engine::Budget(server.most_request_bytes / 2)});
 }
 
 std::shared_ptr<void> OpenStreams::Open(const Channel::Context& call) {

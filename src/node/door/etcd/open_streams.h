@@ -1,5 +1,5 @@
 #pragma once
-// Gives each client a share (node/door/budget.h) of what long calls hold at the HTTP server: connections,
+// Gives each client a share (core/engine/budget.h) of what long calls hold at the HTTP server: connections,
 // streams, and the bodies of requests. The server bounds these too, but it does not know the clients, and it
 // never closes a connection that has an open call. This class belongs to the thread of the port.
 
@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "node/door/budget.h"
+#include "core/engine/budget.h"
 #include "node/door/etcd/channel.h"
 
 namespace cairn::door::etcd {
@@ -24,9 +24,9 @@ class OpenStreams {
 
  private:
   struct Budgets {
-    Budget connections;
-    Budget streams;
-    Budget body_bytes;
+    engine::Budget connections;
+    engine::Budget streams;
+    engine::Budget body_bytes;
     std::map<std::pair<std::string, const void*>, std::size_t> calls =
         {};  // By client and connection.
   };

@@ -8,7 +8,7 @@
 #include <map>
 #include <memory>
 
-#include "node/door/budget.h"
+#include "core/engine/budget.h"
 
 namespace cairn::door::etcd {
 
@@ -36,7 +36,7 @@ class Places {
   bool Grant(Ticket ticket);
 
   const std::size_t count_;
-  Budget budget_;
+  engine::Budget budget_;
   std::list<Claim> running_;
   std::list<Claim> waiting_;
   std::map<const void*, std::size_t> taken_;  // by connection

@@ -10,7 +10,7 @@
 #include <memory>
 
 #include "api/ops/queue.h"
-#include "node/door/budget.h"
+#include "core/engine/budget.h"
 #include "node/door/task.h"
 
 namespace cairn::door::etcd {
@@ -43,8 +43,8 @@ class Waiters {
     Task task;
   };
 
-  Budget calls_;
-  Budget bytes_;
+  engine::Budget calls_;
+  engine::Budget bytes_;
   std::map<const void*, std::size_t> by_connection_;
   std::list<Queued> queued_;
 };

@@ -17,7 +17,7 @@ constexpr std::size_t kSmallMessageBytes = 64 * 1024;
 // So much is written before the client must have read it.
 constexpr std::size_t kBatchBytes = 256 * 1024;
 // One read: its last change may exceed the bound by a value and a previous value.
-constexpr std::size_t kOneReadBytes = kLargePartBytes + 2 * kMaxValueBytes;
+constexpr std::size_t kOneReadBytes = engine::kLargePartBytes + 2 * kMaxValueBytes;
 // While a watch catches up, the barrier moves on this often, so that the others get their events.
 constexpr Micros kBarrierTime = kSecond;
 // An idle watch asks the node again this often, unless it must notice a lost leader or report progress.
@@ -357,7 +357,7 @@ bool WatchStream::MaySend(std::size_t bytes, std::size_t grant) const {
 void WatchStream::Stall(Watch* watch, std::size_t bytes) {
   watch->state = Watch::State::kStalled;
   // More changes may have arrived when it reads again.
-  stalled_.push_back({watch->id, bytes + std::min(2 * bytes, kLargePartBytes)});
+  stalled_.push_back({watch->id, bytes + std::min(2 * bytes, engine::kLargePartBytes)});
 }
 
 void WatchStream::SetBarrier(Revision revision) {

@@ -3,7 +3,7 @@
 
 #include <cstddef>
 
-#include "node/door/budget.h"
+#include "core/engine/budget.h"
 #include "node/door/etcd/pace.h"
 
 namespace cairn::door::etcd {
@@ -12,7 +12,7 @@ inline constexpr std::size_t kMostWatchesOfAPort = 20'000;
 
 struct Watches {
   Pace pace = {};
-  Budget budget = Budget(kMostWatchesOfAPort);  ///< For the watches of all streams.
+  engine::Budget budget = engine::Budget(kMostWatchesOfAPort);  ///< For the watches of all streams.
 };
 
 }  // namespace cairn::door::etcd

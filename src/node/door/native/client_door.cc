@@ -25,7 +25,7 @@ constexpr std::size_t kMostCalls = 2 * kMaxOpenRequests;
 constexpr std::size_t kMostUnread = std::size_t{1} << 20;
 // If a client leaves more bytes than this unread, further replies to it are dropped.
 constexpr std::size_t kMostLeft = std::size_t{16} << 20;
-// Bytes of replies that Pay may create in one turn. They are copied twice.
+// Bytes of replies that ServeDeferred may create in one turn. They are copied twice.
 constexpr std::size_t kBytesATurn = std::size_t{4} << 20;
 constexpr std::uint64_t kRefusalsAtOnce = 1024;
 
@@ -283,7 +283,7 @@ void ClientDoor::Close(std::uint64_t connection) {
   }
 }
 
-void ClientDoor::Owe(InboundCall call) {
+void ClientDoor::Defer(InboundCall call) {
   const std::uint64_t connection = call.address.connection;
   const auto account = accounts_.find(connection);
   if (account == accounts_.end() || !port_->Has(connection)) {
@@ -307,13 +307,13 @@ std::size_t ClientDoor::Unread(std::uint64_t connection, const Account& account)
   return port_->unsent(connection) + account.awaited;
 }
 
-bool ClientDoor::HasRoom(const ReturnAddress& to) const {
+bool ClientDoor::CanReply(const ReturnAddress& to) const {
   const auto account = accounts_.find(to.connection);
   return account == accounts_.end() || (account->second.owed.empty() && Unread() < kMostUnsent &&
                                         Unread(to.connection, account->second) < kMostUnread);
 }
 
-void ClientDoor::Await(ReturnAddress* to, std::size_t bytes) {
+void ClientDoor::ReserveReply(ReturnAddress* to, std::size_t bytes) {
   if (const auto account = accounts_.find(to->connection); account != accounts_.end()) {
     to->awaited = bytes;
     account->second.awaited += bytes;
@@ -321,8 +321,8 @@ void ClientDoor::Await(ReturnAddress* to, std::size_t bytes) {
   }
 }
 
-void ClientDoor::Pay(const std::function<std::size_t(InboundCall&)>& serve,
-                     const std::function<bool()>& time_is_up) {
+void ClientDoor::ServeDeferred(const std::function<std::size_t(InboundCall&)>& serve,
+                               const std::function<bool()>& time_is_up) {
   std::size_t bytes = 0;
   while (!turns_.empty() && bytes < kBytesATurn && !time_is_up()) {
     const std::uint64_t connection = turns_.front();

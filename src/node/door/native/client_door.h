@@ -51,12 +51,12 @@ class ClientDoor final : public Door {
   void SetCallers(Callers callers, bool plain_links) override;
   void SetFormed(const Hash& block_1) override;
   void SetFacts(const NodeFacts& facts) override;
-  [[nodiscard]] bool HasRoom(const ReturnAddress& to) const override;
-  void Await(ReturnAddress* to, std::size_t bytes) override;
-  void Owe(InboundCall call) override;
-  void Pay(const std::function<std::size_t(InboundCall&)>& serve,
-           const std::function<bool()>& time_is_up) override;
-  [[nodiscard]] bool OwesNow() const override { return !turns_.empty(); }
+  [[nodiscard]] bool CanReply(const ReturnAddress& to) const override;
+  void ReserveReply(ReturnAddress* to, std::size_t bytes) override;
+  void Defer(InboundCall call) override;
+  void ServeDeferred(const std::function<std::size_t(InboundCall&)>& serve,
+                     const std::function<bool()>& time_is_up) override;
+  [[nodiscard]] bool CanServeDeferred() const override { return !turns_.empty(); }
   [[nodiscard]] bool IsDraining() const override { return facts_.leaving && port_->unsent() > 0; }
   [[nodiscard]] net::Traffic traffic() const override { return port_->traffic(); }
   [[nodiscard]] std::uint64_t dropped() const override { return dropped_; }

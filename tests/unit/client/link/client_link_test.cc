@@ -28,7 +28,7 @@ std::unique_ptr<ClientLink> Connect(const door::testing::Nodes::Options& node,
 
 // Answers each waiting call with the digits of its id.
 void AnswerAll(door::testing::Nodes::Node& node) {
-  for (const door::InboundCall& call : node.calls) {
+  for (const engine::InboundCall& call : node.calls) {
     node.door->Reply(call.address, api::FaultDone{std::to_string(call.address.call_id)});
   }
   node.calls.clear();
@@ -131,7 +131,7 @@ TEST(ClientLinkTest, CallsAndRepliesThatNeedManyFramesAllArrive) {
   answer.value = request.value;
   std::uint64_t replies = 0;
   EXPECT_TRUE(nodes.RunUntil([&] {
-    for (const door::InboundCall& call : nodes[1].calls) {
+    for (const engine::InboundCall& call : nodes[1].calls) {
       EXPECT_EQ(std::get<api::Write>(call.body).request.sequence, call.address.call_id);
       nodes[1].door->Reply(call.address, answer);
     }
@@ -205,7 +205,7 @@ TEST(ClientLinkTest, ACallThatCameBeforeAReplyIsNotSleptOver) {
   link->Flush();
   std::this_thread::sleep_for(kOnItsWay);
   AnswerAll(nodes[1]);
-  std::optional<door::InboundCall> call;
+  std::optional<engine::InboundCall> call;
   while (!call) {
     nodes[1].Wait(static_cast<int>(kForever.count()), {});
     call = nodes[1].door->Next();

@@ -6,11 +6,11 @@
 #include <map>
 
 #include "core/engine/environment.h"
-#include "tests/unit/core/engine/queue_door.h"
+#include "tests/unit/core/engine/queued_clients.h"
 
 namespace cairn::engine {
 
-struct MemoryEnvironment final : Clock, Storage, QueueDoor {
+struct MemoryEnvironment final : Clock, Storage, QueuedClients<> {
   Micros Now() override { return now; }
   TimeIsUp Limit(Micros /*time*/) override {
     return [] { return false; };
@@ -32,7 +32,7 @@ struct MemoryEnvironment final : Clock, Storage, QueueDoor {
   void DeleteIndex() override {}
   [[nodiscard]] bool IsReclaimingIndex() const override { return false; }
 
-  void Reply(const door::ReturnAddress& to, const api::ReplyBody& body) override {
+  void Reply(const ReturnAddress& to, const api::ReplyBody& body) override {
     EXPECT_TRUE(replies.emplace(to.call_id, body).second) << "a call gets one reply";
   }
 

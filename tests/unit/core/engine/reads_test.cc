@@ -34,18 +34,18 @@ class EngineReadsTest : public ::testing::Test {
       Apply({.key = "key", .value = "value"});
     }
   }
-  void Ask(std::uint64_t id, const api::RangeCall& call) { host_.Owe({{.call_id = id}, call}); }
+  void Ask(std::uint64_t id, const api::RangeCall& call) { host_.Defer({{.call_id = id}, call}); }
   /// A turn has time for one block.
   void Turn() {
     const auto time_is_up = [] { return true; };
     reads_.Work(host_.now);
     watches_.Work(host_.now, time_is_up);
     index_.Work(host_.now, time_is_up);
-    const auto serve = [&](door::InboundCall& call) {
+    const auto serve = [&](InboundCall& call) {
       return RangeOf(call).view == api::View::kChanges ? watches_.Serve(call, true, time_is_up)
                                                        : reads_.Serve(call, 1, time_is_up);
     };
-    host_.Pay(serve, [] { return false; });
+    host_.ServeDeferred(serve, [] { return false; });
   }
   std::optional<api::RangePart> Take(std::uint64_t id) {
     const auto reply = host_.replies.extract(id);
@@ -152,8 +152,9 @@ TEST_F(EngineReadsTest, EachWatchGetsAllItsChangesOnceWithoutWaitingForItsTimeTo
       host_.now += random.Below(8) == 0 ? random.Below(kSecond) : 0;
       random.Below(2) == 0 ? Apply(random.Next()) : step();
     }
-    for (int i = 0;
-         watches_.HasWork() || index_.HasWork() || host_.OwesNow() || !host_.replies.empty(); ++i) {
+    for (int i = 0; watches_.HasWork() || index_.HasWork() || host_.CanServeDeferred() ||
+                    !host_.replies.empty();
+         ++i) {
       ASSERT_LT(i, 10'000) << "the node comes to rest";
       step();  // The clock stands still.
     }

@@ -22,7 +22,7 @@ class WaitingWatchesTest : public ::testing::Test {
   }
   static CallIds Sorted(const WaitingWatches::Calls& calls) {
     CallIds ids;
-    for (const door::InboundCall& call : calls) {
+    for (const InboundCall& call : calls) {
       ids.push_back(call.address.call_id);
     }
     std::ranges::sort(ids);

@@ -112,10 +112,11 @@ InboundCall AwaitCall(Door* door) {
 void Echo(Door* door, const InboundCall& call) {
   if (const auto* range = std::get_if<api::RangeCall>(&call.body)) {
     const std::string key = range->from + "k";
-    door->HandOver(call.address, {.entries = {{.key = key, .value = std::string(kLargeValue, 'v')}},
-                                  .count = 1,
-                                  .next = key + "k",
-                                  .revision = 1});
+    door->ReplyWithRange(call.address,
+                         {.entries = {{.key = key, .value = std::string(kLargeValue, 'v')}},
+                          .count = 1,
+                          .next = key + "k",
+                          .revision = 1});
   } else {
     const auto* read = std::get_if<api::Read>(&call.body);
     door->Reply(call.address, api::Answer{Code::kOk, "", 2, read == nullptr ? "" : read->key});
@@ -126,7 +127,7 @@ void Echo(Door* door, const InboundCall& call) {
 /// Returns the number of calls that were served.
 int PayAll(Door* door) {
   int served = 0;
-  door->Pay(
+  door->ServeDeferred(
       [&](InboundCall& call) {
         Echo(door, call);
         return ++served;
@@ -161,11 +162,11 @@ TEST(BridgeTest, PostponedCallsAreServedWhileTimeIsLeft) {
   Bridge bridge({});
   Askers askers(&bridge);
   auto& asked = askers.Ask(api::Read{"a"});
-  bridge.Owe(AwaitCall(&bridge));
-  bridge.Pay(nullptr, [] { return true; });
-  EXPECT_TRUE(bridge.OwesNow());
+  bridge.Defer(AwaitCall(&bridge));
+  bridge.ServeDeferred(nullptr, [] { return true; });
+  EXPECT_TRUE(bridge.CanServeDeferred());
   EXPECT_EQ(PayAll(&bridge), 1);
-  EXPECT_FALSE(bridge.OwesNow());
+  EXPECT_FALSE(bridge.CanServeDeferred());
   EXPECT_EQ(asked.Value(), "a");
 }
 
@@ -185,7 +186,7 @@ TEST(BridgeTest, WhoseTokenIsTakenAwayIsNobodyFromThenOn) {
   EXPECT_EQ(who_asks(ThisProgram()), ThisProgram());
   EXPECT_FALSE(api::CheckPermission(*who_asks(nullptr), api::Read{"key"}).ok());
   auto& postponed = askers.Ask(api::Read{"key"}, ann);
-  bridge.Owe(AwaitCall(&bridge));
+  bridge.Defer(AwaitCall(&bridge));
 
   bridge.SetCallers({}, false);
   EXPECT_FALSE(api::CheckPermission(*who_asks(ann), api::Read{"key"}).ok());
@@ -232,8 +233,8 @@ TEST(BridgeTest, ACertificateOutlastsATokenButNotItsTable) {
   auto& postponed = askers.Ask(api::Read{"key"}, ann);
   const InboundCall call = AwaitCall(&bridge);
   EXPECT_FALSE(api::CheckPermission(*call.caller, api::Read{"key"}).ok());
-  bridge.Owe(call);
-  bridge.Pay(
+  bridge.Defer(call);
+  bridge.ServeDeferred(
       [&](InboundCall& again) {
         EXPECT_EQ(again.caller, call.caller) << "it does not become the client of that name";
         bridge.Reply(again.address, api::Answer{Code::kDenied, "no", 0, {}});
@@ -324,11 +325,11 @@ TEST(BridgeTest, ReadsWaitWhileRepliesAreNotConsumed) {
   EXPECT_FALSE(bridge.Next()) << "the scan rests";
 
   auto& read = askers.Ask(api::Read{"a"});
-  bridge.Owe(AwaitCall(&bridge));
+  bridge.Defer(AwaitCall(&bridge));
   askers.Ask(api::LeaseCall{});
-  bridge.Owe(AwaitCall(&bridge));
+  bridge.Defer(AwaitCall(&bridge));
   EXPECT_EQ(PayAll(&bridge), 1) << "only the call with a small reply";
-  EXPECT_FALSE(bridge.OwesNow());
+  EXPECT_FALSE(bridge.CanServeDeferred());
 
   askers.Do([&] { slow.task.Resume(); });
   EXPECT_TRUE(std::holds_alternative<api::RangeCall>(AwaitCall(&bridge).body));
@@ -349,7 +350,7 @@ TEST(BridgeTest, AConsumerThatHasMadeRoomDoesNotWaitForOthers) {
     fast.output = {};
     fast.task.Resume();
   });
-  bridge.Owe(AwaitCall(&bridge));
+  bridge.Defer(AwaitCall(&bridge));
   ASSERT_TRUE(bridge.crowded());
   EXPECT_EQ(PayAll(&bridge), 1);
 }
@@ -369,7 +370,7 @@ TEST(BridgeTest, AWatchIsHurriedUntilItsReplyWhenItsTaskAsksOrStops) {
   const auto hurried = [&bridge] {
     std::vector<ReturnAddress> calls;
     EXPECT_FALSE(bridge.Next());
-    bridge.ListHurried(&calls);
+    bridge.ListInterrupted(&calls);
     std::set<std::uint64_t> ids;
     for (const ReturnAddress& call : calls) {
       ids.insert(call.call_id);
@@ -424,12 +425,12 @@ TEST(DoorsTest, AReplyLeavesThroughTheDoorByWhichItsCallCame) {
   Askers at_second(bridges[1]);
   auto& first = at_first.Ask(api::Read{"first"});
   auto& second = at_second.Ask(api::Read{"second"});
-  all.Owe(AwaitCall(&all));
-  all.Owe(AwaitCall(&all));
+  all.Defer(AwaitCall(&all));
+  all.Defer(AwaitCall(&all));
   EXPECT_EQ(PayAll(&all), 2);
   EXPECT_EQ(first.Value(), "first");
   EXPECT_EQ(second.Value(), "second");
-  EXPECT_FALSE(all.OwesNow());
+  EXPECT_FALSE(all.CanServeDeferred());
 }
 
 }  // namespace

@@ -45,7 +45,7 @@ class NodeLoop {
     while (!over_) {
       door_->Flush();
       pollfd item{door_->descriptor(), POLLIN, 0};
-      const int wait_ms = door_->MayReceive() || door_->OwesNow() ? 0 : 2;
+      const int wait_ms = door_->MayReceive() || door_->CanServeDeferred() ? 0 : 2;
       lock.unlock();
       (void)::poll(&item, 1, wait_ms);
       lock.lock();
@@ -60,11 +60,11 @@ class NodeLoop {
       if (std::holds_alternative<api::Write>(call->body)) {
         Serve(*call);
       } else {
-        door_->Owe(*std::move(call));
+        door_->Defer(*std::move(call));
       }
     }
     std::vector<ReturnAddress> hurried;
-    door_->ListHurried(&hurried);
+    door_->ListInterrupted(&hurried);
     for (InboundCall& call : std::exchange(open_, {})) {
       auto* range = std::get_if<api::RangeCall>(&call.body);
       if (range == nullptr) {
@@ -76,9 +76,9 @@ class NodeLoop {
           range->wait_ms = 0;
         }
       }
-      door_->Owe(std::move(call));
+      door_->Defer(std::move(call));
     }
-    door_->Pay([this](InboundCall& call) { return Serve(call); }, [] { return false; });
+    door_->ServeDeferred([this](InboundCall& call) { return Serve(call); }, [] { return false; });
   }
 
   std::size_t Serve(InboundCall& call) {

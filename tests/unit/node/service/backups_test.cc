@@ -7,7 +7,7 @@ namespace {
 
 TEST(BackupPaceTest, ABackupWaitsOnlyBesideWrites) {
   BackupPace pace;
-  door::InboundCall call;
+  engine::InboundCall call;
   pace.Took(1'000, 5, 10'000);
   EXPECT_TRUE(pace.Postpone(call, 11'000));
   EXPECT_TRUE(pace.TakeDue(11'000).empty());

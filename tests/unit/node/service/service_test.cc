@@ -7,37 +7,48 @@
 #include "api/compaction.h"
 #include "api/transaction_format.h"
 #include "base/system/clock.h"
-#include "tests/unit/core/engine/queue_door.h"
+#include "tests/unit/core/engine/queued_clients.h"
 #include "unit/node/fixture.h"
 
 namespace cairn::node {
 namespace {
 
 /// A door whose calls and replies a test handles itself.
-class ScriptedDoor final : public engine::QueueDoor {
+class ScriptedDoor final : public engine::QueuedClients<door::Door> {
  public:
   struct Replied {
     api::ReplyBody body;
     door::NodeFacts facts;  // as they were told before the reply
   };
 
-  std::optional<door::InboundCall> Next() override {
+  std::optional<engine::InboundCall> Next() override {
     if (calls.empty()) {
       return std::nullopt;
     }
-    door::InboundCall call = std::move(calls.front());
+    engine::InboundCall call = std::move(calls.front());
     calls.pop_front();
     return call;
   }
-  void Reply(const door::ReturnAddress& to, const api::ReplyBody& body) override {
+  void Reply(const engine::ReturnAddress& to, const api::ReplyBody& body) override {
     EXPECT_TRUE(replies.emplace(to.call_id, Replied{body, facts}).second) << "a second reply";
   }
   void SetFacts(const door::NodeFacts& now) override { facts = now; }
-  void ListHurried(std::vector<door::ReturnAddress>* list) override { *list = hurried; }
+  void ListInterrupted(std::vector<engine::ReturnAddress>* list) override { *list = hurried; }
 
-  std::deque<door::InboundCall> calls;
+  void SetCallers(door::Callers /*callers*/, bool /*plain_links*/) override {}
+  void SetFormed(const Hash& /*block_1*/) override {}
+  [[nodiscard]] std::uint64_t dropped() const override { return 0; }
+  [[nodiscard]] std::uint64_t unsent() const override { return 0; }
+  [[nodiscard]] int descriptor() const override { return -1; }
+  [[nodiscard]] bool MayReceive() override { return false; }
+  void Look() override {}
+  void Tend() override {}
+  void StayAlive() override {}
+  [[nodiscard]] net::Traffic traffic() const override { return {}; }
+
+  std::deque<engine::InboundCall> calls;
   std::map<std::uint64_t, Replied> replies;
-  std::vector<door::ReturnAddress> hurried;
+  std::vector<engine::ReturnAddress> hurried;
   door::NodeFacts facts;
 };
 

@@ -340,7 +340,7 @@ TEST_F(HttpDoorTest, AClosedConnectionEndsItsWrite) {
   }
   for (std::vector<ReturnAddress> withdrawn; withdrawn.empty(); std::this_thread::yield()) {
     const auto held = node_.Hold();
-    door_.ListHurried(&withdrawn);
+    door_.ListInterrupted(&withdrawn);
     refuses = !withdrawn.empty();
   }
   EXPECT_EQ(Post(port_, "/put?key=a", "new").find("HTTP/1.1 200"), 0U);

@@ -56,16 +56,16 @@ TEST_F(ClientDoorTest, QuestionsOfAllConnectionsAreServedInTurn) {
   net::testing::Stranger greedy(number_);
   greedy.Say({Frame(1, std::vector<api::CallBody>(1000, api::ChainCall{}))});
   for (InboundCall& call : Take(1000)) {
-    port_->Owe(std::move(call));
+    port_->Defer(std::move(call));
   }
   net::testing::Stranger modest(number_);
   modest.Say({Frame(5000, {api::StatusCall{}})});
   for (InboundCall& call : Take(1)) {
-    port_->Owe(std::move(call));
+    port_->Defer(std::move(call));
   }
   std::vector<std::uint64_t> served;
   int looks = 0;
-  port_->Pay(
+  port_->ServeDeferred(
       [&](const InboundCall& call) {
         served.push_back(call.address.call_id);
         port_->Reply(call.address, api::FaultDone{"done"});
@@ -73,7 +73,7 @@ TEST_F(ClientDoorTest, QuestionsOfAllConnectionsAreServedInTurn) {
       },
       [&] { return ++looks > 4; });
   EXPECT_EQ(served, (std::vector<std::uint64_t>{1, 5000, 2, 3}));
-  EXPECT_TRUE(port_->OwesNow()) << "the rest is for later";
+  EXPECT_TRUE(port_->CanServeDeferred()) << "the rest is for later";
 }
 
 TEST_F(ClientDoorTest, WhoDoesNotReadIsMadeNoFurtherReplies) {
@@ -83,11 +83,11 @@ TEST_F(ClientDoorTest, WhoDoesNotReadIsMadeNoFurtherReplies) {
   std::copy(calls.begin(), calls.end(), frame.Allocate(calls.size()));
   deaf.Say(net::ZmtpGreeting() + std::string(frame.Close(false)));
   for (InboundCall& call : Take(500)) {
-    port_->Owe(std::move(call));
+    port_->Defer(std::move(call));
   }
   std::size_t made = 0;
   for (int turn = 0; turn < 50; ++turn) {
-    port_->Pay(
+    port_->ServeDeferred(
         [&](const InboundCall& call) {
           ++made;
           api::Answer answer;
@@ -99,7 +99,7 @@ TEST_F(ClientDoorTest, WhoDoesNotReadIsMadeNoFurtherReplies) {
     Look();
   }
   EXPECT_LT(made, 50U) << "what the kernel takes, and a little more";
-  EXPECT_FALSE(port_->OwesNow()) << "nobody waits for that in vain";
+  EXPECT_FALSE(port_->CanServeDeferred()) << "nobody waits for that in vain";
   EXPECT_EQ(port_->unsent(), 0U) << "and nothing is lost";
 }
 
@@ -127,14 +127,14 @@ TEST_F(ClientDoorTest, RoomIsKeptForRepliesThatAreUnderWay) {
   net::testing::Stranger client(number_);
   client.Say({Frame(1, std::vector<api::CallBody>(3, api::Read{"key"}))});
   std::vector<InboundCall> calls = Take(3);
-  EXPECT_TRUE(port_->HasRoom(calls[0].address));
-  port_->Await(&calls[0].address, kMiB);
-  EXPECT_FALSE(port_->HasRoom(calls[1].address));
-  port_->Owe(calls[1]);
-  EXPECT_FALSE(port_->OwesNow());
+  EXPECT_TRUE(port_->CanReply(calls[0].address));
+  port_->ReserveReply(&calls[0].address, kMiB);
+  EXPECT_FALSE(port_->CanReply(calls[1].address));
+  port_->Defer(calls[1]);
+  EXPECT_FALSE(port_->CanServeDeferred());
   port_->Reply(calls[0].address, api::FaultDone{"done"});
-  EXPECT_TRUE(port_->OwesNow());
-  EXPECT_FALSE(port_->HasRoom(calls[2].address)) << "the others were first";
+  EXPECT_TRUE(port_->CanServeDeferred());
+  EXPECT_FALSE(port_->CanReply(calls[2].address)) << "the others were first";
 }
 
 }  // namespace

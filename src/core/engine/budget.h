@@ -10,7 +10,7 @@
 
 #include "api/permission.h"
 
-namespace cairn::door {
+namespace cairn::engine {
 
 /// In all functions, `client` is null if the cluster has no keys.
 class Budget {
@@ -58,4 +58,4 @@ class Budget {
   std::map<std::string, std::size_t> by_client_;
 };
 
-}  // namespace cairn::door
+}  // namespace cairn::engine
