@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/common/check.h"
 #include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "core/chain/block_format.h"
@@ -59,25 +60,57 @@ Result<bool> BelongsTo(const kv::StateMachine& machine, const storage::Ledger& l
   return block.value()->hash == machine.applied_hash();
 }
 
-/// One start of a node whose directory is open. Run has the steps, and the other functions follow in its order.
+/// The result of a step that prepares the replay: an error, the data that only the peers can supply, or
+/// kComplete.
+using StepResult = Result<std::optional<Missing>>;
+const std::optional<Missing> kComplete;
+
+bool IsComplete(const StepResult& step) { return step.ok() && !step.value(); }
+
+/// Converts the status of a read of the base's file. The peers can repair damage, but no other error.
+StepResult MissingIfDamaged(const Status& read) {
+  if (read.code() == Code::kIntegrity) {
+    return {Missing{.blocks_from = std::nullopt, .base_damage = read}};
+  }
+  return read.ok() ? StepResult(kComplete) : read;
+}
+
+/// One start of a node whose directory is locked. Run has the steps of docs/internals/recovery.md, and the
+/// other functions follow in that order.
 class Start {
  public:
   Start(node::DurableState* durable, const config::Cluster& cluster, const StartUpTalk& talk)
       : durable_(*durable), cluster_(cluster), talk_(talk), path_(durable->directory.path()) {}
 
   Status Run() {
+    // Open. The saved state opens even if the base is missing, because it lists the peers to ask.
     CAIRN_RETURN_IF_ERROR(OpenLedger());
-    CAIRN_RETURN_IF_ERROR(OpenBaseAndState());
-    while (missing_) {
-      CAIRN_RETURN_IF_ERROR(Transfer(*std::exchange(missing_, std::nullopt)));
-      CAIRN_RETURN_IF_ERROR(OpenBaseAndState());
+    StepResult step = OpenBase();
+    CAIRN_RETURN_IF_ERROR(step.status());
+    CAIRN_RETURN_IF_ERROR(OpenSavedState());
+    step = IsComplete(step) ? PrepareState() : step;
+
+    // Transfer what is missing. A transfer may install a later base, so the base is opened again.
+    std::optional<Slot> repaired_base;
+    while (!IsComplete(step)) {
+      CAIRN_RETURN_IF_ERROR(step.status());
+      const Missing missing = *step.value();
+      if (!missing.blocks_from) {
+        if (repaired_base == ledger().base()) {
+          return missing.base_damage;  // Each base gets one repair, so that the loop ends.
+        }
+        repaired_base = ledger().base();
+      }
+      CAIRN_RETURN_IF_ERROR(Transfer(missing));
+      step = OpenBase();
+      step = IsComplete(step) ? PrepareState() : step;
     }
+
+    // Replay. The caller then starts the node's loop, which serves.
     return ReplayChain();
   }
 
  private:
-  [[nodiscard]] storage::Ledger& ledger() const { return *durable_.ledger; }
-
   // --- open
 
   Status OpenLedger() {
@@ -102,19 +135,17 @@ class Start {
     return Status::Ok();
   }
 
-  /// Prepares the replay, up to the first thing that only the peers can supply. That is then in `missing_`.
-  Status OpenBaseAndState() {
-    const Status base = storage::OpenBase(path_, &ledger(), durable_.base, /*verifies=*/false);
-    CAIRN_RETURN_IF_ERROR(base.ok() ? storage::TidyAroundBase(path_, ledger().base())
-                                    : FetchIfDamaged(base));
+  /// Opens the base, and then finds the node's cluster if the directory belongs to none.
+  StepResult OpenBase() {
+    StepResult base =
+        MissingIfDamaged(storage::OpenBase(path_, &ledger(), durable_.base, /*verifies=*/false));
+    CAIRN_RETURN_IF_ERROR(IsComplete(base) ? storage::TidyAroundBase(path_, ledger().base())
+                                           : base.status());
     CAIRN_RETURN_IF_ERROR(SettleMembership(&durable_, cluster_, talk_));
-    // A transfer needs the state too, because that knows the members.
-    CAIRN_RETURN_IF_ERROR(std::exchange(has_opened_state_, true) ? Status::Ok() : OpenFirstState());
-    CAIRN_RETURN_IF_ERROR(missing_ ? Status::Ok() : MigrateState());
-    return missing_ ? Status::Ok() : OpenMachine();
+    return base;
   }
 
-  Status OpenFirstState() {
+  Status OpenSavedState() {
     const Result<Slot> reloads_at = storage::FinishWrongState(path_, ledger().base());
     CAIRN_RETURN_IF_ERROR(reloads_at.status());
     durable_.reloads_at = reloads_at.value();
@@ -127,63 +158,75 @@ class Start {
     return opened.code() == Code::kIntegrity ? QuarantineState(opened.message()) : opened;
   }
 
+  /// Opens the state machine on the saved state if that belongs to the chain, or else on a new state.
+  StepResult PrepareState() {
+    if (const Status format = CheckStateFormat(); !format.ok()) {
+      CAIRN_RETURN_IF_ERROR(QuarantineState(format.message() + "."));
+    } else if (StepResult migrated = MigrateState(); !IsComplete(migrated)) {
+      return migrated;
+    }
+    if (StateSlot() < ledger().base()) {
+      return RebuildState();
+    }
+    if (std::optional<Missing> lost = LostBlocksOfReplay()) {
+      return lost;
+    }
+    const Result<bool> belongs = OpenMachine();
+    CAIRN_RETURN_IF_ERROR(belongs.status());
+    if (belongs.value()) {
+      return kComplete;
+    }
+    CAIRN_RETURN_IF_ERROR(QuarantineState(ForeignStateMessage()));
+    return RebuildState();
+  }
+
   /// Deletes a state that lacks large values, so that the start rebuilds it. The old state stays until the
   /// base and the chain are complete: it knows the members, and may be the only copy of some keys.
-  Status MigrateState() {
-    if (durable_.state == nullptr || !kv::CheckFormat(*durable_.state).ok()) {
-      return Status::Ok();  // OpenMachine replaces it.
+  StepResult MigrateState() {
+    if (durable_.state == nullptr) {
+      return kComplete;
     }
     const Result<std::uint64_t> placed = FindPlacedValues(&durable_, talk_.inform);
-    if (!placed.ok() || placed.value() == 0) {
-      return placed.status();
+    CAIRN_RETURN_IF_ERROR(placed.status());
+    if (placed.value() == 0) {
+      return kComplete;
     }
     CAIRN_RETURN_IF_ERROR(SalvageIfDamaged(VerifyChain(ledger(), talk_.inform)));
-    CAIRN_RETURN_IF_ERROR(
-        FetchIfDamaged(storage::OpenBase(path_, &ledger(), durable_.base, /*verifies=*/true)));
-    if (missing_ || FetchIfLost(0)) {
-      missing_->advice = kMigrationAdvice;
-      return Status::Ok();
+    const StepResult base =
+        MissingIfDamaged(storage::OpenBase(path_, &ledger(), durable_.base, /*verifies=*/true));
+    CAIRN_RETURN_IF_ERROR(base.status());
+    if (std::optional<Missing> missing = base.value() ? base.value() : LostBlocks(0)) {
+      missing->advice = kMigrationAdvice;
+      return missing;
     }
     CAIRN_RETURN_IF_ERROR(BeginStateMigration(durable_.directory, placed.value(), talk_.inform));
     CAIRN_RETURN_IF_ERROR(DeleteState());
-    return OpenState();
+    CAIRN_RETURN_IF_ERROR(OpenState());
+    return kComplete;
   }
 
-  /// Opens the state machine on the state if that belongs to the chain, otherwise on the state of the base,
-  /// or on an empty one. These two belong to every chain.
-  Status OpenMachine() {
-    for (bool is_loaded = false;;) {
-      const Status format = durable_.state ? kv::CheckFormat(*durable_.state) : Status::Ok();
-      std::string why = format.message() + ".";
-      if (format.ok()) {
-        const Slot applied = durable_.state ? kv::PositionOf(*durable_.state)->applied : 0;
-        if (applied < ledger().base()) {
-          CAIRN_RETURN_IF_ERROR(FetchIfDamaged(LoadStateOfBase()));
-          if (missing_) {
-            return Status::Ok();
-          }
-          is_loaded = true;
-          durable_.start.loaded_checkpoint = true;
-          continue;
-        }
-        // The replica also needs the last decided block in memory.
-        if (FetchIfLost(std::min(applied, ledger().head().decided))) {
-          return Status::Ok();
-        }
-        durable_.machine =
-            std::make_unique<kv::StateMachine>(durable_.state.get(), durable_.genesis.max_sessions);
-        const Result<bool> belongs = BelongsTo(*durable_.machine, ledger());
-        if (!belongs.ok() || belongs.value()) {
-          return SalvageIfDamaged(belongs.status());
-        }
-        why = "the state in " + durable_.directory.Sub("state") + " does not belong to this chain.";
+  /// Opens the state machine on the state of the base, or on the empty state if the ledger has no base.
+  StepResult RebuildState() {
+    const auto unusable = [this](const std::string& why) {
+      CAIRN_CHECK(ledger().base() > 0, "the empty state belongs to every chain");
+      return Status::Integrity("the state in " + durable_.base->get()->path() +
+                               " can't be used: " + why);
+    };
+    if (ledger().base() > 0) {
+      if (StepResult loaded = MissingIfDamaged(LoadStateOfBase()); !IsComplete(loaded)) {
+        return loaded;
       }
-      if (is_loaded) {
-        return Status::Integrity("the state in " + durable_.base->get()->path() +
-                                 " can't be used: " + why);
-      }
-      CAIRN_RETURN_IF_ERROR(QuarantineState(why));
+      durable_.start.loaded_checkpoint = true;
     }
+    if (const Status format = CheckStateFormat(); !format.ok()) {
+      return unusable(format.message() + ".");
+    }
+    if (std::optional<Missing> lost = LostBlocksOfReplay()) {
+      return lost;
+    }
+    const Result<bool> belongs = OpenMachine();
+    CAIRN_RETURN_IF_ERROR(belongs.status());
+    return belongs.value() ? StepResult(kComplete) : unusable(ForeignStateMessage());
   }
 
   Status LoadStateOfBase() {
@@ -201,7 +244,165 @@ class Start {
     return OpenState();
   }
 
-  // --- the state's folder
+  /// Opens the state machine, and returns whether its state belongs to the chain.
+  Result<bool> OpenMachine() {
+    durable_.machine =
+        std::make_unique<kv::StateMachine>(durable_.state.get(), durable_.genesis.max_sessions);
+    Result<bool> belongs = BelongsTo(*durable_.machine, ledger());
+    CAIRN_RETURN_IF_ERROR(SalvageIfDamaged(belongs.status()));
+    return belongs;
+  }
+
+  // --- transfer
+
+  /// Fetches the missing data from the peers. If no peer can supply them, the node gives up its
+  /// incarnation and restarts with an empty ledger.
+  Status Transfer(const Missing& missing) {
+    CAIRN_CHECK(durable_.machine == nullptr, "no state machine is open during a transfer");
+    if (!missing.blocks_from) {
+      talk_.say(missing.base_damage.message());
+      durable_.repaired.insert("checkpoint");
+    }
+    const bool has_members = durable_.state && CheckStateFormat().ok();
+    const Members members =
+        has_members ? kv::MembersIn(*durable_.state).value_or(Members{}) : Members{};
+    const Ballot promised = ledger().head().promised;
+    Status status = RunTransfer(missing, cluster_, members, durable_.directory, &ledger(),
+                                talk_.say, &durable_.start.repaired_by);
+    CAIRN_CHECK(ledger().head().promised >= promised, "R1: a transfer lowers no promise");
+    if (status.code() == Code::kNotFound) {
+      durable_.ledger.reset();
+      CAIRN_RETURN_IF_ERROR(storage::Forget(&durable_.directory, status.message(), talk_.say));
+      // A new ledger keeps the incarnation that the log has named. If this fails, the next start makes one.
+      (void)storage::OpenOrSalvage(&durable_.directory, chain::MakeGenesis(durable_.genesis), {},
+                                   talk_.say);
+      talk_.restart("it has a new ledger");
+    }
+    return status;
+  }
+
+  // --- replay
+
+  Status ReplayChain() {
+    CAIRN_CHECK(durable_.machine != nullptr, "the replay has a state machine");
+    const Slot applied = durable_.machine->applied();
+    CAIRN_CHECK(ledger().base() <= applied && applied <= ledger().head().tip,
+                "the replay begins at a block of the ledger");
+    CAIRN_CHECK(!LostBlocksOfReplay(), "the ledger has every block that the replay reads");
+    CAIRN_RETURN_IF_ERROR(DescribeLedger());
+    const Micros began = system::MonotonicNow();
+    const ReplayOf of{&ledger(), durable_.directory.Sub("ledger"), durable_.state.get(),
+                      durable_.machine.get()};
+    CAIRN_RETURN_IF_ERROR(SalvageIfDamaged(Replay(of, &durable_.recovered, talk_.progress)));
+    const replica::LedgerHead& head = durable_.recovered.head;
+    CAIRN_CHECK(durable_.machine->applied() == head.decided,
+                "the state has all decided blocks, and no undecided block");
+    durable_.start.saved_state = applied;
+    CountKeys();
+    RestoreEra();
+    CAIRN_RETURN_IF_ERROR(OpenHistory());
+    talk_.inform(
+        fmt::format("{} block{} verified, {} replayed in {:.2f} s; tip {} ({:.12}), decided {}",
+                    head.tip - applied, head.tip - applied == 1 ? "" : "s",
+                    durable_.machine->applied() - applied,
+                    static_cast<double>(system::MonotonicNow() - began) / kSecond, head.tip,
+                    durable_.recovered.blocks.back()->hash.Hex(), head.decided));
+    return Status::Ok();
+  }
+
+  /// Tells the replica of the ledger's holes, and of all checkpoint files.
+  Status DescribeLedger() {
+    replica::Recovered& recovered = durable_.recovered;
+    recovered.holes = ledger().holes();
+    recovered.commits = ledger().commits();
+    recovered.block_bytes = storage::BytesOfFiles(durable_.directory.Sub("ledger"));
+    if (const std::shared_ptr<storage::CheckpointFile> file = durable_.base->get()) {
+      recovered.base = {file->index()->slot(), durable_.base->blocks().back()->hash,
+                        file->index()->digest(), file->index()->version()};
+    }
+    durable_.checkpoints = std::make_unique<storage::CheckpointStore>(path_, durable_.base);
+    Result<std::vector<replica::HeldFile>> files = durable_.checkpoints->Load(talk_.say);
+    CAIRN_RETURN_IF_ERROR(files.status());
+    recovered.files = std::move(files).value();
+    return Status::Ok();
+  }
+
+  void CountKeys() {
+    api::RangeCall range{.from = {}, .count_only = true, .counts_rest = true};
+    const Micros until = system::MonotonicNow() + kKeyCountTime;
+    do {
+      api::RangePart part = kv::ReadRange(*durable_.machine, range);
+      durable_.start.keys += part.count;
+      range.from = std::move(part.next);
+    } while (!range.from.empty() && system::MonotonicNow() < until);
+    durable_.start.counted_all_keys = range.from.empty();
+  }
+
+  /// A ledger whose head and guard were both lost has forgotten its era. The chain names it, too.
+  void RestoreEra() {
+    const std::vector<kv::Skip>& skips = durable_.machine->skips().all();
+    if (ledger().era().IsZero() && !skips.empty()) {
+      if (const Result<BlockPtr> closing = ledger().Read(skips.back().slot); closing.ok()) {
+        ledger().SetEra(closing.value()->hash);
+      }
+    }
+    durable_.recovered.era = ledger().era();
+  }
+
+  /// Opens what the node needs to prove and sign things. It is made from the chain, in the background.
+  Status OpenHistory() {
+    auto history = storage::HistoryStore::Open(path_, &ledger(), durable_.machine->applied(),
+                                               talk_.say, durable_.base);
+    CAIRN_RETURN_IF_ERROR(history.status());
+    durable_.history = std::move(history).value();
+    durable_.recovered.heads =
+        replica::ReadSigners(durable_.machine->signers().last, [&](Slot slot) {
+          const Result<BlockPtr> block = ledger().Read(slot);
+          return block.ok() ? block.value() : nullptr;
+        });
+    Result<std::vector<std::string>> kept = durable_.history->KeptHeads();
+    CAIRN_RETURN_IF_ERROR(kept.status());
+    durable_.recovered.heads.kept = std::move(kept).value();
+    return Status::Ok();
+  }
+
+  // --- the ledger and the state's folder, for all steps
+
+  [[nodiscard]] storage::Ledger& ledger() const { return *durable_.ledger; }
+
+  [[nodiscard]] std::optional<Missing> LostBlocks(Slot from) const {
+    const bool is_lost = replica::StartupTransfer::LacksBlocks(ledger().holes(), from);
+    return is_lost ? std::optional(Missing{from}) : std::nullopt;
+  }
+
+  /// The replay reads the blocks from the state's slot on. The replica also needs the last decided block.
+  [[nodiscard]] std::optional<Missing> LostBlocksOfReplay() const {
+    return LostBlocks(std::min(StateSlot(), ledger().head().decided));
+  }
+
+  /// Passes the status of a read of the ledger on. After damage the node restarts, and salvages the ledger.
+  Status SalvageIfDamaged(const Status& read) {
+    if (read.code() == Code::kIntegrity) {
+      const auto marked = storage::HandleDamage(path_, DamagedPart::kLedger, read.message());
+      CAIRN_RETURN_IF_ERROR(marked.status);
+      talk_.restart(marked.message);
+    }
+    return read;
+  }
+
+  /// No state is open after a load of the base has met damage. That counts as an empty state.
+  [[nodiscard]] Status CheckStateFormat() const {
+    return durable_.state ? kv::CheckFormat(*durable_.state) : Status::Ok();
+  }
+
+  /// Returns the last slot that the state has applied. Requires: CheckStateFormat has passed.
+  [[nodiscard]] Slot StateSlot() const {
+    return durable_.state ? kv::PositionOf(*durable_.state)->applied : 0;
+  }
+
+  [[nodiscard]] std::string ForeignStateMessage() const {
+    return "the state in " + durable_.directory.Sub("state") + " does not belong to this chain.";
+  }
 
   [[nodiscard]] storage::State::Options StateOptions() const {
     storage::State::Options options;
@@ -251,141 +452,10 @@ class Start {
     return Status::Other(why);
   }
 
-  // --- transfer
-
-  /// Passes the status of a read of the base's file on, unless the peers can repair that file.
-  Status FetchIfDamaged(const Status& base) {
-    if (base.code() != Code::kIntegrity || repaired_base_ == ledger().base()) {
-      return base;
-    }
-    talk_.say(base.message());
-    durable_.repaired.insert("checkpoint");
-    repaired_base_ = ledger().base();
-    missing_.emplace();
-    return Status::Ok();
-  }
-
-  /// Returns whether blocks from this slot on are lost, and must be fetched.
-  bool FetchIfLost(Slot from) {
-    if (replica::StartupTransfer::LacksBlocks(ledger().holes(), from)) {
-      missing_ = {from};
-    }
-    return missing_.has_value();
-  }
-
-  Status Transfer(const Missing& missing) {
-    const bool has_members = durable_.state && kv::CheckFormat(*durable_.state).ok();
-    const Members members =
-        has_members ? kv::MembersIn(*durable_.state).value_or(Members{}) : Members{};
-    Status status = RunTransfer(missing, cluster_, members, durable_.directory, &ledger(),
-                                talk_.say, &durable_.start.repaired_by);
-    if (status.code() == Code::kNotFound) {
-      durable_.ledger.reset();
-      CAIRN_RETURN_IF_ERROR(storage::Forget(&durable_.directory, status.message(), talk_.say));
-      // A new ledger keeps the incarnation that the log has named. If this fails, the next start makes one.
-      (void)storage::OpenOrSalvage(&durable_.directory, chain::MakeGenesis(durable_.genesis), {},
-                                   talk_.say);
-      talk_.restart("it has a new ledger");
-    }
-    return status;
-  }
-
-  /// Passes the status of a read of the ledger on. After damage the node restarts, and salvages the ledger.
-  Status SalvageIfDamaged(const Status& read) {
-    if (read.code() == Code::kIntegrity) {
-      const auto marked = storage::HandleDamage(path_, DamagedPart::kLedger, read.message());
-      CAIRN_RETURN_IF_ERROR(marked.status);
-      talk_.restart(marked.message);
-    }
-    return read;
-  }
-
-  // --- replay
-
-  Status ReplayChain() {
-    CAIRN_RETURN_IF_ERROR(DescribeLedger());
-    const Micros began = system::MonotonicNow();
-    const Slot applied = durable_.machine->applied();
-    const ReplayOf of{&ledger(), durable_.directory.Sub("ledger"), durable_.state.get(),
-                      durable_.machine.get()};
-    CAIRN_RETURN_IF_ERROR(SalvageIfDamaged(Replay(of, &durable_.recovered, talk_.progress)));
-    durable_.start.saved_state = applied;
-    CountKeys();
-    RestoreEra();
-    CAIRN_RETURN_IF_ERROR(OpenHistory());
-    const replica::LedgerHead& head = durable_.recovered.head;
-    talk_.inform(
-        fmt::format("{} block{} verified, {} replayed in {:.2f} s; tip {} ({:.12}), decided {}",
-                    head.tip - applied, head.tip - applied == 1 ? "" : "s",
-                    durable_.machine->applied() - applied,
-                    static_cast<double>(system::MonotonicNow() - began) / kSecond, head.tip,
-                    durable_.recovered.blocks.back()->hash.Hex(), head.decided));
-    return Status::Ok();
-  }
-
-  void CountKeys() {
-    api::RangeCall range{.from = {}, .count_only = true, .counts_rest = true};
-    const Micros until = system::MonotonicNow() + kKeyCountTime;
-    do {
-      api::RangePart part = kv::ReadRange(*durable_.machine, range);
-      durable_.start.keys += part.count;
-      range.from = std::move(part.next);
-    } while (!range.from.empty() && system::MonotonicNow() < until);
-    durable_.start.counted_all_keys = range.from.empty();
-  }
-
-  /// Tells the replica of the ledger's holes, and of all checkpoint files.
-  Status DescribeLedger() {
-    replica::Recovered& recovered = durable_.recovered;
-    recovered.holes = ledger().holes();
-    recovered.commits = ledger().commits();
-    recovered.block_bytes = storage::BytesOfFiles(durable_.directory.Sub("ledger"));
-    if (const std::shared_ptr<storage::CheckpointFile> file = durable_.base->get()) {
-      recovered.base = {file->index()->slot(), durable_.base->blocks().back()->hash,
-                        file->index()->digest(), file->index()->version()};
-    }
-    durable_.checkpoints = std::make_unique<storage::CheckpointStore>(path_, durable_.base);
-    Result<std::vector<replica::HeldFile>> files = durable_.checkpoints->Load(talk_.say);
-    CAIRN_RETURN_IF_ERROR(files.status());
-    recovered.files = std::move(files).value();
-    return Status::Ok();
-  }
-
-  /// A ledger whose head and guard were both lost has forgotten its era. The chain names it, too.
-  void RestoreEra() {
-    const std::vector<kv::Skip>& skips = durable_.machine->skips().all();
-    if (ledger().era().IsZero() && !skips.empty()) {
-      if (const Result<BlockPtr> closing = ledger().Read(skips.back().slot); closing.ok()) {
-        ledger().SetEra(closing.value()->hash);
-      }
-    }
-    durable_.recovered.era = ledger().era();
-  }
-
-  /// Opens what the node needs to prove and sign things. It is made from the chain, in the background.
-  Status OpenHistory() {
-    auto history = storage::HistoryStore::Open(path_, &ledger(), durable_.machine->applied(),
-                                               talk_.say, durable_.base);
-    CAIRN_RETURN_IF_ERROR(history.status());
-    durable_.history = std::move(history).value();
-    durable_.recovered.heads =
-        replica::ReadSigners(durable_.machine->signers().last, [&](Slot slot) {
-          const Result<BlockPtr> block = ledger().Read(slot);
-          return block.ok() ? block.value() : nullptr;
-        });
-    Result<std::vector<std::string>> kept = durable_.history->KeptHeads();
-    CAIRN_RETURN_IF_ERROR(kept.status());
-    durable_.recovered.heads.kept = std::move(kept).value();
-    return Status::Ok();
-  }
-
   node::DurableState& durable_;
   const config::Cluster& cluster_;
   const StartUpTalk& talk_;
   const std::string path_;
-  std::optional<Missing> missing_;
-  std::optional<Slot> repaired_base_;  // each file gets one repair, so that the loop ends
-  bool has_opened_state_ = false;
 };
 
 }  // namespace

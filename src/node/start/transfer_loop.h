@@ -17,6 +17,8 @@ namespace cairn::start {
 struct Missing {
   /// The lost blocks from this slot on. Empty: the file of the base is missing or damaged.
   std::optional<Slot> blocks_from;
+  /// Why the base can't be read, if `blocks_from` is empty.
+  Status base_damage = {};
   /// Ends each message that says what to do if no node has the data.
   std::string advice = {};
 };
