@@ -21,7 +21,8 @@ import tempfile
 sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
 
 from harness.cluster import Cluster, die_with_the_tests, wait_until  # noqa: E402
-from harness.etcd_state import EVERYTHING, ask, encoded, etcdctl, fill, post, put, state_of  # noqa: E402
+from harness.etcd_state import (  # noqa: E402
+    EVERYTHING, ask, encoded, etcdctl, fill, post, put, state_of)
 from harness.ports import Ports  # noqa: E402
 
 

@@ -9,7 +9,8 @@ import subprocess
 import tempfile
 
 from harness.case import ProcessTest
-from harness.cluster import COMMAND_TIMEOUT, PATIENCE, PROGRAM, clean_environment, run_cairn, wait_until
+from harness.cluster import (COMMAND_TIMEOUT, PATIENCE, PROGRAM, clean_environment, run_cairn,
+                             wait_until)
 from harness.tools import require
 
 GUIDE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "use" / "recovery-tests.md"

@@ -12,7 +12,8 @@ import urllib.error
 import urllib.request
 
 from harness.case import ProcessTest
-from harness.cluster import PATIENCE, PROGRAM, clean_environment, die_with_the_tests, run_cairn, wait_until
+from harness.cluster import (PATIENCE, PROGRAM, clean_environment, die_with_the_tests, run_cairn,
+                             wait_until)
 from harness.ports import Ports
 from harness.tools import require
 

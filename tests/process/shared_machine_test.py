@@ -9,7 +9,8 @@ import sys
 import tempfile
 import unittest
 
-from harness.cluster import COMMAND_TIMEOUT, PATIENCE, PROGRAM, clean_environment, run_cairn, wait_until
+from harness.cluster import (COMMAND_TIMEOUT, PATIENCE, PROGRAM, clean_environment, run_cairn,
+                             wait_until)
 
 CLONE_FILE = pathlib.Path(__file__).resolve().parents[2] / "data" / "cluster.toml"
 # Brings loopback up (SIOCSIFFLAGS), and then listens at each port that it reads.

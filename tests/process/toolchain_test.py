@@ -64,7 +64,8 @@ class _MockSystem(unittest.TestCase):
 
     def start(self, commands, stdin=subprocess.DEVNULL, **variables):
         return subprocess.Popen(
-            ["bash", "-c", f"set -euo pipefail; source scripts/lib/lib.sh; {commands}"], cwd=self.clone,
+            ["bash", "-c", f"set -euo pipefail; source scripts/lib/lib.sh; {commands}"],
+            cwd=self.clone,
             env={"PATH": str(self.bin), "HOME": self.top / "home", "TOP": self.top, **variables},
             stdin=stdin, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
             start_new_session=True, preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
