@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Runs clang-tidy over the program's sources, several at a time, and only over what has changed.
+"""Runs clang-tidy over the program's sources and the new C++ files in tests/, several at a time, and only
+over what has changed. The test files of TESTS_BASE are exempt, also after a move.
 
 The sources are joined into one file for each job, because most of the time would go into headers that
 many sources share. So no two sources may give different things one name in one namespace; a file's own
@@ -22,9 +23,13 @@ import re
 import subprocess
 import sys
 
+sys.dont_write_bytecode = True
+import lint  # noqa: E402
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 # Older versions also match all code in system headers, which takes six times as long.
 PROGRAM = "clang-tidy-22"
+TESTS_BASE = "875e0355"
 FLAG = re.compile(r"-[DI]\S+|-isystem \S+|-W\S+")
 QUOTED = re.compile(rb'^\s*#\s*include\s*"([^"]+)"', re.MULTILINE)
 
@@ -63,19 +68,36 @@ def sources_in(build):
     return [entry for entry in entries if entry["file"].startswith(ours)]
 
 
+def new_tests() -> list[dict[str, str]]:
+    """Returns an entry for each C++ file that was added to tests/ after TESTS_BASE."""
+    if not (ROOT / ".git").exists():
+        print("clang-tidy: NO TEST CHECKED: new tests can be found only with git's history")
+        return []
+    names = lint.new_files(ROOT, lint.oldest_known(ROOT, TESTS_BASE))
+    return [{"file": str(ROOT / name), "command": ""} for name in names
+            if name.startswith("tests/") and name.endswith((".cc", ".h"))]
+
+
 def join(folder, entries, flags, count):
     """Joins the sources of the entries, which are given by key, into at most `count` files in the
-    folder, and one for those that use Boost; returns new entries, each with the keys of its
-    sources."""
+    folder, one for those that use Boost, and one for each folder of tests; returns new entries,
+    each with the keys of its sources."""
     folder.mkdir(exist_ok=True)
     joined = []
     # Asio includes <netinet/tcp.h>, which clashes with the <linux/tcp.h> of net/wire/tcp.cc.
     apart = [key for key, entry in entries.items()
              if b"<boost/" in pathlib.Path(entry["file"]).read_bytes()]
-    rest = [key for key in entries if key not in apart]
+    rest = []
+    tests: dict[pathlib.Path, list[str]] = {}
+    for key, entry in entries.items():
+        source = pathlib.Path(entry["file"])
+        if source.is_relative_to(ROOT / "tests"):
+            tests.setdefault(source.parent, []).append(key)
+        elif key not in apart:
+            rest.append(key)
     share = max(1, -(-len(rest) // count))
     groups = [rest[first : first + share] for first in range(0, len(rest), share)] + [apart]
-    for number, keys in enumerate(filter(None, groups)):
+    for number, keys in enumerate(filter(None, [*groups, *tests.values()])):
         path = folder / f"joined_{number}.cc"
         sources = [entries[key]["file"] for key in keys]
         path.write_text("".join(f'#include "{source}"\n' for source in sources), encoding="utf-8")
@@ -83,7 +105,7 @@ def join(folder, entries, flags, count):
         # libstdc++ 12 calls a deprecated function in stable_sort. The builds report our own calls.
         # Clang 21 and later reject the consteval format check of fmt 10 (Debian 13). The builds
         # check format strings.
-        words = [*flags, "-Wno-unknown-warning-option", "-Wno-shadow",
+        words = [*flags, f"-I{ROOT}/tests", "-Wno-unknown-warning-option", "-Wno-shadow",
                  "-Wno-deprecated-declarations", "-DFMT_CONSTEVAL="]
         command = f"c++ -std=c++20 {' '.join(words)} -c {path}"
         joined.append(({"directory": str(folder), "command": command, "file": str(path)}, keys))
@@ -92,10 +114,13 @@ def join(folder, entries, flags, count):
     return joined
 
 
-def check(folder, entry):
+def check(folder, entry, tests):
     # A joined source includes others by design.
     checks = "--checks=-bugprone-suspicious-include"
-    command = [PROGRAM, "--quiet", checks, "-p", str(folder), entry["file"]]
+    # The exempt headers of tests report nothing.
+    shown = "|".join([re.escape(str(ROOT)) + "/(src|storage)/", *map(re.escape, tests)])
+    command = [PROGRAM, "--quiet", checks, f"--header-filter=^({shown})", "-p", str(folder),
+               entry["file"]]
     run = subprocess.run(command, capture_output=True, text=True, cwd=ROOT, check=False)
     return run.returncode == 0, run.stdout if run.stdout.strip() else run.stderr
 
@@ -110,18 +135,21 @@ def main(arguments):
     sources = sources_in(build)
     flags = dict.fromkeys(word for entry in sources for word in FLAG.findall(entry["command"]))
     common = version + (ROOT / ".clang-tidy").read_bytes() + " ".join(flags).encode()
-    folders = [ROOT / "src", ROOT, build / "proto", build]
+    folders = [ROOT / "src", ROOT, ROOT / "tests", build / "proto", build]
     cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache")
     passed = cache / "cairn" / "clang-tidy-passed"
     passed.mkdir(parents=True, exist_ok=True)
 
-    entries = {key_of(entry, folders, common): entry for entry in sources}
+    tests = new_tests()
+    entries = {key_of(entry, folders, common): entry for entry in sources + tests}
     waiting = {key: entry for key, entry in entries.items() if not (passed / key).exists()}
     print(f"clang-tidy: checking {len(waiting)} of {len(entries)} sources", flush=True)
     joined = join(build / "clang-tidy", waiting, flags, jobs)
     bad = 0
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        runs = {pool.submit(check, build / "clang-tidy", entry): keys for entry, keys in joined}
+        names = [test["file"] for test in tests]
+        runs = {pool.submit(check, build / "clang-tidy", entry, names): keys
+                for entry, keys in joined}
         for run in concurrent.futures.as_completed(runs):
             good, output = run.result()
             if good:
@@ -133,8 +161,8 @@ def main(arguments):
     for old in passed.iterdir():
         if old.name not in entries:
             old.unlink(missing_ok=True)
-    print(f"clang-tidy: {bad} of {len(joined)} joined files with something to mend")
-    return 1 if bad or not entries else 0
+    print(f"clang-tidy: {bad} of {len(joined)} joined files with findings")
+    return 1 if bad or not sources else 0
 
 
 if __name__ == "__main__":

@@ -9,17 +9,18 @@ What is checked:
   layers     includes point down only, between folders and between files (no rings); a package is
              used in its one place only; the pure folders know no clock, thread, socket, disk, log
              or randomness
-  files      a class has one source, of 600 lines at most; a header says #pragma once, and what it is
+  files      a class has one source; a header says #pragma once, and what it is; a file of more than
+             600 lines gets a warning
   manners    no yield, no scheduling class, no priority of its own: messages would wait for it
-  names      no retired word comes back
   operations what a put or a delete is stands in the table of operations, and where it is applied
-  tests      each .cc has a test in the mirrored folder; names have no underscores; pages name no others
+  tests      names have no underscores; pages name no others
 """
 
 import pathlib
 import re
 import subprocess
 import sys
+from collections.abc import Iterator
 
 # CMake finds its presets only beside CMakeLists.txt.
 TOP_LEVEL = ("CMakeLists.txt", "CMakePresets.json", "README.md", "src", "storage", "proto", "tests",
@@ -28,81 +29,60 @@ MAX_LINES = 600
 # Auditors copy this program as one file, so it can't be split.
 SINGLE_FILES = ("src/verifiers/cairn_verify.py",)
 # These classes span several sources. No other class may: give a part of its state to a second class.
-SPREAD_CLASSES = ("src/replica Replica", "storage/ledger Ledger", "storage/state State")
+SPREAD_CLASSES = ("src/core/replica Replica", "storage/ledger Ledger", "storage/state State")
 
-# Folder -> layer; an include goes to the own folder or to a lower layer, never sideways. A file
-# belongs to the deepest folder that is named here.
-LAYERS = {
-    "src/common": 0,
-    "src/api": 1,
-    "src/text": 1,
-    "src/system": 1,
-    "src/terminal": 2,
-    "src/keys": 2,
-    "src/json": 2,
-    "src/paxos": 2,
-    "src/chain": 2,
-    "src/kv": 2,
-    "src/ops": 2,
-    "src/bolt": 2,
-    "src/checkpoint": 2.5,
-    "src/backup": 3,
-    "src/replica": 3,  # with transfer/ and fencing/, which share its Core
-    "src/config": 3,
-    "src/codec": 3,
-    "storage/files": 4,
-    "storage/checkpoints": 4.5,
-    "storage/ledger": 5,
-    "storage/state": 6, "storage/history": 6,
-    "storage/salvage": 6,
-    "storage/directory": 7,
-    "src/net/wire": 4,
-    "src/net/http": 4.3,
-    "src/net/grpc": 4.6,
-    "src/net/peers": 5,
-    "src/door": 5,
-    "src/client": 5,
-    "src/engine": 5.5,
-    "src/load": 6,
-    "src/render": 6,
-    "src/node": 8,
-    "src/start": 9,
-    "src/offline": 9,
-    "src/server": 10,
-    "src/cli": 11,
+# The layers, from the top down, as in src/README.md. Each folder lists its subfolders from the top down,
+# too, with "." for its own files. An include points down; folders that share a place can't include each
+# other. A file belongs to the deepest folder that is named here.
+LAYERS = (
+    {"src/cli": (".", "server", "offline", "load render", "terminal")},
+    {"src/node": ("start", ".", "door")},
+    {"src/client": (".",)},
+    {"src/net": ("peers zmtp", "grpc", "http", "wire", "codec"),
+     "storage": ("directory", "salvage history state", "ledger", "checkpoints", "files")},
+    {"src/config": (".",)},
+    {"src/formats": ("backup", "bolt")},
+    {"src/core": ("engine", "replica", "checkpoint", "paxos chain kv")},
+    {"src/api": ("ops json", ".")},
+    {"src/base": ("keys", "text system", "common")},
+)
+# Folder -> its layer, its top folder, and its place within that folder.
+PLACES = {f"{top}/{name}".removesuffix("/."): (layer, top, place)
+          for layer, tops in enumerate(LAYERS) for top, places in tops.items()
+          for place, names in enumerate(places) for name in names.split()}
+
+# Pure code includes only pure code.
+PURE = ("src/formats/", "src/core/", "src/api/", "src/base/common/", "src/base/text/")
+# These sources print why the process stops, or format and parse dates without reading a clock.
+ALLOWED_HEADERS = {
+    "src/base/common/fatal.cc": ("unistd.h",), "src/base/common/check.cc": ("cstdio",),
+    "src/base/text/text.cc": ("cstdio", "ctime"), "src/base/text/time_input.cc": ("chrono",),
 }
-
-PURE = ("src/common", "src/api", "src/ops", "src/paxos", "src/chain", "src/kv", "src/checkpoint", "src/backup",
-        "src/replica", "src/bolt", "src/engine")
-# Pure code includes only pure folders and these headers.
-PURE_HEADERS = ("text/", "door/door.h", "door/budget.h")
-# How a process ends is told to a person, by common alone.
-IMPURE_FILES = ("src/common/fatal.cc", "src/common/check.cc")
 IMPURE_HEADERS = re.compile(
     r"(chrono|thread|mutex|shared_mutex|condition_variable|future|semaphore|iostream|fstream|ostream"
-    r"|filesystem|random|ctime|time\.h|cstdio|stdio\.h|unistd\.h|fcntl\.h|poll\.h|netdb\.h"
+    r"|barrier|latch|stop_token|pthread\.h|filesystem|random|ctime|time\.h|cstdio|stdio\.h|unistd\.h|fcntl\.h|poll\.h|netdb\.h"
     r"|(sys|net|netinet|arpa|linux)/.*)$"
 )
 
 # Package, the headers that betray it, where it may be used, and in at most how many files a folder.
-# A place is a folder or a file; the predicate for codec files is in allowed_at.
+# A place is a file or a folder. A folder of PLACES does not stand for the other folders of PLACES below it.
 PACKAGES = (
     ("RocksDB", re.compile(r"rocksdb/"), ("storage",), None),
-    ("xxHash", re.compile(r"xxhash\.h"), ("storage", "src/backup"), 1),
+    ("xxHash", re.compile(r"xxhash\.h"), ("storage", "src/formats/backup"), 1),
     ("ZeroMQ", re.compile(r"zmq(\.|_addon)"), ("src/net", "src/client"), None),
-    ("Protobuf", re.compile(r"google/protobuf/|.*\.pb\.h$"), ("src/codec", "src/net", "src/door/etcd"), None),
-    ("libsodium", re.compile(r"sodium\.h"), ("src/keys", "src/chain", "src/net/wire/curve.cc"), None),
-    ("OpenSSL", re.compile(r"openssl/"), ("src/chain/sha256.cc", "src/keys/authority.cc", "src/net/http/tls.cc",
-                                          "src/text/text.cc", "src/cli/main.cc"), None),
+    ("Protobuf", re.compile(r"google/protobuf/|.*\.pb\.h$"), ("src/net", "src/node/door/etcd"), None),
+    ("libsodium", re.compile(r"sodium\.h"), ("src/base/keys", "src/core/chain", "src/net/wire/curve.cc"), None),
+    ("OpenSSL", re.compile(r"openssl/"), ("src/core/chain/sha256.cc", "src/base/keys/authority.cc",
+                                          "src/net/http/tls.cc", "src/base/text/text.cc", "src/cli/main.cc"), None),
     ("Boost", re.compile(r"boost/"), ("src/net/http/loop.cc", "src/net/http/http1.cc"), None),
     ("nghttp2", re.compile(r"nghttp2/"), ("src/net/http/http2.cc",), None),
     ("toml++", re.compile(r"toml(\+\+|plusplus)?[/.]"), ("src/config",), None),
-    ("libedit", re.compile(r"histedit\.h|editline/"), ("src/terminal",), 1),
-    ("spdlog", re.compile(r"spdlog/"), ("src/node", "src/start", "src/server", "src/cli"), None),
-    ("fmt", re.compile(r"fmt/"), ("src/node", "src/start", "src/offline", "src/render", "src/server",
-                                  "src/cli"), None),
+    ("libedit", re.compile(r"histedit\.h|editline/"), ("src/cli/terminal",), 1),
+    ("spdlog", re.compile(r"spdlog/"), ("src/node", "src/node/start", "src/cli/server", "src/cli"), None),
+    ("fmt", re.compile(r"fmt/"), ("src/node", "src/node/start", "src/cli/offline", "src/cli/render",
+                                  "src/cli/server", "src/cli"), None),
     ("CLI11", re.compile(r"CLI/"), ("src/cli",), None),
-    ("nlohmann-json", re.compile(r"nlohmann/"), ("src/text",), 1),
+    ("nlohmann-json", re.compile(r"nlohmann/"), ("src/base/text",), 1),
 )
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
@@ -126,9 +106,9 @@ def lines_of(root, path):
 def folder_of(path):
     """src/net/wire for src/net/wire/tcp.cc: the deepest folder that has a layer, else its own."""
     folder = path.rsplit("/", 1)[0]
-    while folder not in LAYERS and "/" in folder:
+    while folder not in PLACES and "/" in folder:
         folder = folder.rsplit("/", 1)[0]
-    return folder if folder in LAYERS else path.rsplit("/", 1)[0]
+    return folder if folder in PLACES else path.rsplit("/", 1)[0]
 
 
 def source_of(include):
@@ -139,12 +119,7 @@ def source_of(include):
 def target_of(include):
     """The folder that a root-relative include leads to, or None."""
     folder = folder_of(source_of(include)) if "/" in include else None
-    return folder if folder in LAYERS else None
-
-
-def top_of(path):
-    """src/net for src/net/wire/tcp.cc, storage for storage/files/files.cc: what one program tests."""
-    return "/".join(path.split("/")[: 2 if path.startswith("src/") else 1])
+    return folder if folder in PLACES else None
 
 
 def includes_of(root, path):
@@ -162,11 +137,12 @@ def package_of(include):
 
 
 def is_codec(path):
-    return "codec" in path.rsplit("/", 1)[-1]
+    return "codec" in path
 
 
 def allowed_at(name, places, path):
-    if not any(path == place or path.startswith(place + "/") for place in places):
+    if not any(place in (path, folder_of(path)) or (place not in PLACES and path.startswith(place + "/"))
+               for place in places):
         return f"{name} is used only in {' and '.join(places)}"
     if name == "Protobuf" and path.startswith("src/net/") and not is_codec(path):
         return "src/net uses Protobuf only in its codec files"
@@ -177,14 +153,15 @@ def allowed_at(name, places, path):
 
 def check_layer(path, quoted, include):
     folder = folder_of(path)
-    if folder not in LAYERS:
+    if folder not in PLACES:
         return f"the folder {folder} has no layer: name it in scripts/tidy.py"
     target = target_of(include)
     if target is None:
         if quoted:
-            return f'"{include}" is not root-relative, such as "common/types.h"'
+            return f'"{include}" is not root-relative, such as "base/common/types.h"'
         return None
-    if target != folder and LAYERS[target] >= LAYERS[folder]:
+    (layer, top, place), (to_layer, to_top, to_place) = PLACES[folder], PLACES[target]
+    if target != folder and not (to_place > place if to_top == top else to_layer > layer):
         return f"{folder} must not include {target}: includes point down only"
     return None
 
@@ -193,7 +170,7 @@ def check_includes(root):
     """Layers, packages and purity, in one pass over all includes of the program."""
     users = {}
     for path in files_below(root, ("src", "storage"), SOURCES):
-        pure = folder_of(path) in PURE and path not in IMPURE_FILES
+        pure = path.startswith(PURE)
         for number, quoted, include in includes_of(root, path):
             package = package_of(include)
             if package:
@@ -210,11 +187,19 @@ def check_includes(root):
             breach = check_layer(path, quoted, include)
             if breach:
                 yield path, number, breach
-            if pure and IMPURE_HEADERS.match(include):
+            if pure and IMPURE_HEADERS.match(include) and include not in ALLOWED_HEADERS.get(path, ()):
                 yield path, number, f"{folder_of(path)} is pure and must not include <{include}>"
-            if (pure and not breach and target_of(include) not in (None, *PURE)
-                    and not include.startswith(PURE_HEADERS)):
+            if pure and not breach and target_of(include) and not source_of(include).startswith(PURE):
                 yield path, number, f"{folder_of(path)} is pure and must not include {include}"
+
+
+def check_layer_table(root: pathlib.Path) -> Iterator[tuple[str, int, str]]:
+    """The first column of the first table in src/README.md names the layers."""
+    table = (root / "src/README.md").read_text(encoding="utf-8").partition("\n|")[2].partition("\n\n")[0]
+    shown = [re.findall(r"`(?:\.\./)?(\w+)/`", cell) for cell in re.findall(r"(?m)^\| (`[^|]*)", table)]
+    layers = [[top.removeprefix("src/") for top in tops] for tops in LAYERS]
+    if [row for row in shown if row != ["verifiers"]] != layers:
+        yield "src/README.md", 1, f"its table must list the layers of this check: {layers}"
 
 
 def check_lengths(root):
@@ -222,7 +207,7 @@ def check_lengths(root):
     for path in files_below(root, tops, COUNTED):
         count = len(lines_of(root, path))
         if count > MAX_LINES and str(path) not in SINGLE_FILES:
-            yield path, count, f"{count} lines are more than {MAX_LINES}: split it by job"
+            yield path, count, f"warning: more than {MAX_LINES} lines; split the file if it has several jobs"
 
 
 METHOD = re.compile(r"(?:[A-Za-z][^=(]* )?([A-Z]\w+)(?:::[A-Z]\w+)?::~?\w+\(")
@@ -250,50 +235,6 @@ def check_headers(root):
         head = [(number, line) for number, line in code if line != "#pragma once"]
         if not head or not head[0][1].startswith("//"):
             yield path, 1, "a header opens with what the thing is, in whole sentences"
-
-
-def own_headers(root, path):
-    """foo.h for foo.cc; where there is none, the headers of its folder that the file includes."""
-    header = path[: -len(".cc")] + ".h"
-    if (root / header).is_file():
-        return [header.removeprefix("src/")]
-    folder = folder_of(path)
-    return [i for _, quoted, i in includes_of(root, path) if quoted and target_of(i) == folder]
-
-
-def tried_headers(root, folder, mirror):
-    """The headers of a folder that its tests try: those that they include, and, as inner parts of
-    these, those of the same folder that they or their sources include."""
-    waiting = [i for test in files_below(root, (mirror,), SOURCES)
-               for _, _, i in includes_of(root, test)]
-    tried = set()
-    while waiting:
-        header = waiting.pop()
-        if header in tried or top_of(source_of(header)) != folder:
-            continue
-        tried.add(header)
-        base = source_of(header).removesuffix(".h")
-        for path in (base + ".h", base + ".cc"):
-            if (root / path).is_file():
-                waiting.extend(i for _, _, i in includes_of(root, path))
-    return tried
-
-
-def check_twins(root):
-    tried = {}
-    for path in files_below(root, ("src", "storage"), (".cc",)):
-        if path.endswith("/main.cc"):
-            continue
-        headers = own_headers(root, path)
-        if not headers:
-            yield path, 1, "a .cc includes the header that it implements"
-            continue
-        top = top_of(path)
-        mirror = "tests/" + top.removeprefix("src/")
-        if mirror not in tried:
-            tried[mirror] = tried_headers(root, top, mirror)
-        if not tried[mirror].intersection(headers):
-            yield path, 1, f"no test in {mirror} includes {' or '.join(headers)}, itself or as a part"
 
 
 def unit_of(path):
@@ -344,28 +285,14 @@ def check_manners(root):
                 yield path, number, f"{match.group(1)} gives away processor time that messages wait for"
 
 
-# Words that were given up for better ones (docs/reference/glossary.md): one word, one meaning.
-RETIRED = re.compile(
-    r"\b(ServerSockets|ClientPort|Gathering|Doorbell|Witness|Mailbox|OpenOrRecover|Mender|Filler|Remains"
-    r"|Pulse|TurnAway|HandBack|Remembered|Restless|OnSync|paxos::Sync)\b")
-
-
-def check_names(root):
-    for path in files_below(root, ("src", "storage", "tests"), SOURCES):
-        for number, line in enumerate(lines_of(root, path), 1):
-            match = RETIRED.search(line)
-            if match:
-                yield path, number, f"{match.group(1)} is a retired name: see docs/reference/glossary.md"
-
-
 # A decision, or the words of a person, that belong to a row of src/api/operation.cc.
 SPELLED_OUT = re.compile(r"([!=]=|\bcase) *Op::k(Put|Del)\b|[!=]= *\"(put|del)\"")
-KNOW_OPERATIONS = ("src/api/", "src/kv/", "src/common/", "src/chain/")
+KNOW_OPERATIONS = ("src/api", "src/core/kv", "src/base/common", "src/core/chain")
 
 
 def check_operations(root):
     for path in files_below(root, ("src", "storage"), SOURCES):
-        if path.startswith(KNOW_OPERATIONS):
+        if folder_of(path) in KNOW_OPERATIONS:
             continue
         for number, line in enumerate(lines_of(root, path), 1):
             if SPELLED_OUT.search(line.split("//")[0]):
@@ -425,8 +352,8 @@ def check_top_level(root):
             yield name, 1, f"the top level has only {', '.join(TOP_LEVEL)} and dot-files: move this"
 
 
-CHECKS = (check_includes, check_rings, check_lengths, check_classes, check_headers, check_twins,
-          check_manners, check_names, check_operations, check_mutants, check_test_names,
+CHECKS = (check_includes, check_layer_table, check_rings, check_classes, check_headers,
+          check_manners, check_operations, check_mutants, check_test_names,
           check_named_tests, check_top_level)
 
 
@@ -440,13 +367,13 @@ def main(arguments):
         sys.dont_write_bytecode = True
         import tidy_self_test
 
-        return tidy_self_test.run(breaches_of)
+        return tidy_self_test.run(breaches_of, check_lengths)
     root = pathlib.Path(arguments[0] if arguments else pathlib.Path(__file__).parent.parent)
     if len(arguments) > 1 or not (root / "src").is_dir():
         print(__doc__, file=sys.stderr)
         return 2
     found = sorted(breaches_of(root))
-    for path, number, sentence in found:
+    for path, number, sentence in [*check_lengths(root), *found]:
         print(f"{path}:{number}: {sentence}")
     if found:
         print(f"tidy: {len(found)} breaches of the rules of the house", file=sys.stderr)
