@@ -202,8 +202,9 @@ TEST_F(ClientCallsTest, RetriesOfAReadOfThePastReachTheOnlyNodeThatServes) {
   Options options = Preferring(1);
   options.timeout = 300'000;
   fake_.SetAnswers([](const api::CallBody&) { return FakeCluster::NoMajority(); });
+  // Two refusals take a whole timeout. No node stays silent, so the client skips none for that reason.
   for (NodeId slow = 1; slow <= 4; ++slow) {
-    fake_.nodes[slow].delay = 200'000;
+    fake_.nodes[slow].delay = options.timeout / 2;
   }
   fake_.nodes[5].answer = [](const api::CallBody&) { return api::RangePart{.slot = 7}; };
   Client client(fake_.cluster, options, fake_.MakeEnvironment());
