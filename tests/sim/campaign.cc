@@ -291,8 +291,6 @@ Report Run(const Plan& plan, std::ostream* trace) {
     report.failure = prover.AllProveAfterLosses(world.random().Chance(0.5));
   }
   if (!report.failure && SuitsLateLeases(plan, world) && world.random().Chance(0.25)) {
-    // A follower whose questions for the ages went unanswered may wait this long to ask again (L4).
-    world.RunFor(paxos::Timing().patience);
     report.failure = EndsInTime(&world, {});
   }
   if (!report.failure && plan.hardship) {

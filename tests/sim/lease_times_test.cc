@@ -83,6 +83,19 @@ TEST(LeaseTimesTest, AFollowerThatRestartedOrWasPausedLearnsTheTimeFromItsLeader
   }
 }
 
+TEST(LeaseTimesTest, AFollowerLearnsTheTimeSoonAfterALongLossOfTheAnswers) {
+  Let s(3, 1, 60);
+  s.world.KillFor(s.followers[0], kSecond);
+  s.world.LoseWhere([](NodeId /*from*/, const replica::Outbound& out) {
+    return std::holds_alternative<replica::TellAges>(out.message);
+  });
+  s.world.RunFor(7 * kSecond);
+  s.world.LoseWhere([](NodeId /*from*/, const replica::Outbound& /*out*/) { return false; });
+  s.world.RunFor(kSecond / 2);
+  s.world.Kill(s.leader);
+  EXPECT_LT(s.tenant.TimeToLive(5 * kSecond).value(), 53 * kSecond);
+}
+
 TEST(LeaseTimesTest, AKeepAliveThatABareQuorumKnowsOutlastsItsLeader) {
   for (std::uint64_t seed = 1; seed <= 4; ++seed) {
     Let s(3, seed, 4);

@@ -53,8 +53,7 @@ struct Terms {
 /// A lease of four seconds is left alone while a leader falls each second. It must end within its time,
 /// the time without a leader, half a second, and a quarter of a second for each election; and each
 /// leader must say so. Returns the breach. Requires: three nodes or more, at cluster version 2, on a
-/// network that loses nothing and takes a few milliseconds. No follower may still wait to repeat a
-/// question for the ages of leases.
+/// network that loses nothing and takes a few milliseconds.
 [[nodiscard]] std::optional<std::string> EndsInTime(World* world, const Terms& terms);
 
 }  // namespace cairn::sim

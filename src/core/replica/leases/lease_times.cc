@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/common/check.h"
+#include "base/common/limits.h"
 
 namespace cairn::replica {
 namespace {
@@ -150,6 +151,7 @@ void LeaseTimes::Ask(const Ballot& ballot, api::LeaseId from) {
   // pages wait for them, because duplicates of full pages would congest a slow link.
   const Micros heartbeat = core_.options.timing.heartbeat;
   question_ = Question{.ask = {ballot, core_.Random(0), from},
+                       .asked_at = core_.now,
                        .pause = from == 0 ? heartbeat : core_.AtLeast(heartbeat)};
 }
 
@@ -311,15 +313,19 @@ bool LeaseTimes::Follow() {
   if (source_->done || core_.machine->applied() < source_->decided) {
     return source_->done;
   }
-  if (!question_ || core_.now >= question_->again_at) {
+  if (!question_ || (core_.now >= question_->again_at && beat->echo > question_->asked_at)) {
     AskLeader(question_ ? question_->ask.from : 0);
   }
   return false;
 }
 
 void LeaseTimes::AskLeader(api::LeaseId from) {
-  // A repeated question has a new number, so that the keep-alives since it was asked stay few.
-  const Micros pause = question_ && question_->ask.from == from ? 2 * question_->pause : 0;
+  // A repeated question has a new number, so that the keep-alives since it was asked stay few. Heartbeats
+  // can overtake a large answer (lane.h), so its pauses must grow until they cover the transfer.
+  const bool is_large =
+      core_.machine->leases().all().size() * sizeof(LeaseAge) > kLargeMessageBytes / 2;
+  const Micros pause =
+      is_large && question_ && question_->ask.from == from ? 2 * question_->pause : 0;
   Ask(source_->ballot, from);
   // The first pause does not rest on old round trips: they may date from a fault that is over.
   const paxos::Timing& timing = core_.options.timing;

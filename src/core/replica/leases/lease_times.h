@@ -10,7 +10,8 @@
 //       it has durably accepted the leader's log. For each lease the leader takes the greatest age that
 //       a quorum of the answers reaches. Until then it answers no call about leases and ends none.
 //   L4  A follower asks the leader for its ages: after an election, after a restart, and whenever its
-//       lease time has stood. They replace its own, except where L2 has renewed one since it asked.
+//       lease time has stood. They replace its own, except where L2 has renewed one since it asked. It
+//       asks again as soon as a heartbeat shows that the leader has heard it since the question.
 //   L5  A node with all ages of the leader of ballot b covers b. In L3, if a node has vouched for
 //       keep-alives only below b, the answer of a node that covers b stands for its own.
 //   L6  A node knows no age when it starts, and none until the chain has admitted its incarnation (R7).
@@ -79,6 +80,7 @@ class LeaseTimes {
   /// The open question for one page: a leader's to all nodes, or a follower's to its leader.
   struct Question {
     AskAges ask = {};
+    Micros asked_at = 0;
     Micros again_at = 0;
     Micros pause = 0;
     std::set<NodeId> awaited = {};            // L3: who will probably answer

@@ -27,6 +27,7 @@ class Ager {
       node->now += 10'000;
       times.Advance();
       beat.sent = node->now;
+      beat.echo = echoes ? node->now : beat.echo;
       beat.leading = beat.satisfied = false;
       node.Hear(2, beat);
       beat.leading = beat.satisfied = led && !node->leader;
@@ -67,6 +68,7 @@ class Ager {
   LeaseTimes times;
   paxos::Heartbeat beat;
   bool led = true;
+  bool echoes = true;  // The other nodes receive the heartbeats of this node.
 
  private:
   static std::vector<BlockPtr> ChainOf(api::LeaseId leases, ClusterVersion version) {
@@ -133,6 +135,24 @@ TEST(AgesTest, AnAnswerToAnEarlierQuestionDoesNotCount) {
   follower.times.OnTellAges(3, LifeOf(3),
                             {first.ballot, first.number, {}, {}, {{{1, kGranted, kSecond}}}});
   EXPECT_EQ(follower.Age(), 0U);
+}
+
+TEST(AgesTest, AFollowerAsksAgainAsSoonAsAStalledLeaderResponds) {
+  for (const api::LeaseId leases : {1, 2000}) {
+    Ager follower(leases);
+    follower.echoes = false;
+    follower.Pass(6 * kSecond);
+    EXPECT_EQ(follower.node.TakeSaid<AskAges>(3).size(), 1U);
+    follower.echoes = true;
+    follower.Pass(10'000);
+    EXPECT_EQ(follower.node.TakeSaid<AskAges>(3).size(), 1U);
+  }
+}
+
+TEST(AgesTest, AFollowerBacksOffWhileHeartbeatsMayOvertakeALargeAnswer) {
+  Ager follower(2000);
+  follower.Pass(6 * kSecond);
+  EXPECT_EQ(follower.node.TakeSaid<AskAges>(3).size(), 7U);
 }
 
 // The node may have been held up between reading its clock and taking the Probe.
