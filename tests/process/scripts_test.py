@@ -10,14 +10,22 @@ import tempfile
 import unittest
 
 from harness.cluster import PATIENCE, wait_until
-from harness.tools import require
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-AUTHOR = ("-c", "user.name=test", "-c", "user.email=test@example.invalid")
-PARTS = """
-part unit-1 "source one/command; echo unit-1 >>ran" one
-part unit-2 "source two/command; echo unit-2 >>ran" two
-part last "echo last >>ran" one two
+# Logs its command line, and fails or blocks if that matches the file `failing` or `blocking`.
+STUB = """#!/bin/bash
+line="$(basename "$0" .sh) $*"
+echo "$line" >>ran
+[[ $1 != --list ]] || seq 4
+if grep -qf blocking <<<"$line"; then touch blocked; cat; fi
+! grep -qf failing <<<"$line"
+"""
+SIMULATOR = """#!/bin/bash
+echo "$5 $(nice) $$" >>batches
+[[ ! -e slow-seeds ]] || exec sleep 600
+if grep -qxf bad-seeds <<<"$5"; then echo "FAILED seed $5"; exit 1; fi
+sleep 0.1
+echo "$3 runs: ok"
 """
 
 
@@ -26,7 +34,7 @@ class _InAFolder(unittest.TestCase):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(" with space")))
 
     def write(self, name, text):
-        (self.folder / name).parent.mkdir(exist_ok=True)
+        (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
         (self.folder / name).write_text(text)
 
     def execute(self, *args, code=0):
@@ -37,96 +45,110 @@ class _InAFolder(unittest.TestCase):
 
 
 class ReleaseScript(_InAFolder):
+    """Runs the real script and its real list of parts, with stubs for the commands of the parts."""
+
     def setUp(self):
         super().setUp()
-        shutil.copytree(ROOT / "scripts", self.folder / "scripts")
-        self.write("scripts/release_parts.sh", PARTS)
-        self.write("one/command", "true")
-        self.write("two/command", "true")
-        self.write("tests/README.md", "")
-        self.write(".gitignore", "/build\n/ran\n")
-        self.execute(require("git"), "init")
-        self.commit()
+        shutil.copytree(ROOT / "scripts/lib", self.folder / "scripts/lib")
+        self.write("scripts/lib/test_lib.sh", "source scripts/lib/lib.sh\n"
+                   "ensure_packages() { :; }\nbuild_quietly() { :; }\n"
+                   'run_tests() { scripts/test.sh "$@"; }\nETCD=etcd\n')
+        self.write("docs/benchmarks.md", (ROOT / "docs/benchmarks.md").read_text())
+        for file in (*ROOT.glob("tests/acceptance/*.py"), *ROOT.glob("tests/sim/mutants/*.patch")):
+            self.write(file.relative_to(ROOT), "")
+        for name in ("failing", "blocking", "bad-seeds"):
+            self.write(name, "")
+        script = (ROOT / "scripts/release.sh").read_text()
+        script = script.replace("alone_seconds=600", "alone_seconds=1").replace(' 10000"', ' 100"')
+        stubs = {file.relative_to(ROOT): STUB for file in ROOT.glob("scripts/*.sh")}
+        for name, text in {**stubs, "scripts/release.sh": script,
+                           "build/cairn-sim": SIMULATOR}.items():
+            self.write(name, text)
+            (self.folder / name).chmod(0o755)
 
-    def commit(self):
-        self.execute("git", "add", ".")
-        self.execute("git", *AUTHOR, "commit", "--no-gpg-sign", "--no-verify", "-m", "test")
+    def lines(self, name):
+        return (self.folder / name).read_text().splitlines()
 
-    def parts_run_by(self, *args, code=0):
+    def commands_run_by(self, *args, code=0):
         self.write("ran", "")
+        self.write("batches", "")
         self.output = self.execute("scripts/release.sh", *args, code=code)
-        return (self.folder / "ran").read_text().split()
+        self.seeds = [line.split()[0] for line in self.lines("batches")]
+        return self.lines("ran")
 
-    def test_a_part_runs_again_only_after_a_change_of_its_inputs(self):
-        self.assertEqual(self.parts_run_by("--status", code=1), [])
-        self.assertEqual(self.parts_run_by("unit"), ["unit-1", "unit-2"])
-        self.assertIn("Still open: 1 of 3", self.output)
-        self.assertEqual(self.parts_run_by(), ["last"])
-        self.assertEqual(self.parts_run_by("--status"), [])
-        self.write("two/untracked", "")
-        self.assertEqual(self.parts_run_by(), ["unit-2", "last"])
-        self.commit()
-        self.assertEqual(self.parts_run_by(), [])
-        (self.folder / "two/untracked").unlink()
-        self.assertEqual(self.parts_run_by(), ["unit-2", "last"])
+    def test_the_default_parts_run_in_order_and_all_adds_the_others(self):
+        self.assertEqual(self.commands_run_by("--status", code=1), [])
+        default = "\n".join(self.commands_run_by())
+        self.assertRegex(default, "^build \n.*put,get.*\n.*door.*\n.*kubernetes.*\n.*failover.*\n"
+                         ".*value-size 100000.*\ntest heavy\n(acceptance \\w+\n)+"
+                         "acceptance upgrade --only \\w+\nacceptance upgrade --only 605a1b4\n"
+                         "crash_loop 50\ndrill all\ntest tsan$")
+        self.assertIn(f"\n{100 * len(self.seeds)} seeds passed", self.output)
+        self.assertLess(len(self.seeds), 500, "the time limit must end the seeds")
+        self.assertEqual({line.split()[1] for line in self.lines("batches")}, {"19"})
+        self.assertEqual(self.commands_run_by("--status"), [])
+        others = self.commands_run_by("--all")
+        self.assertLessEqual({"acceptance upgrade", "acceptance arm64", "crash_loop 200",
+                              "soak 10", "fuzz 10 4", "test asan"}, set(others))
+        self.assertNotIn("test heavy", others)
+        self.assertNotRegex(self.output, "open:|optional:")
 
-    def test_a_new_clone_continues_from_the_committed_records(self):
-        self.parts_run_by("unit")
-        self.commit()
-        self.execute("git", "clone", ".", "build/clone")
-        self.folder /= "build/clone"
-        self.assertEqual(self.parts_run_by(), ["last"])
+    def test_a_failed_part_stays_open_and_a_fix_reopens_no_other_part(self):
+        self.write("failing", "heavy")
+        self.assertIn("test tsan", self.commands_run_by(code=1))
+        self.assertRegex(self.output, "heavy +open: failed")
+        self.write("failing", "")
+        self.assertEqual(self.commands_run_by(), ["test heavy"])
+        self.assertEqual(self.commands_run_by(), [])
+        self.assertIn("NOTHING RAN", self.output)
+        self.assertEqual(self.commands_run_by("--reset"), [])
+        self.assertIn("test tsan", self.commands_run_by())
 
-    def test_the_records_of_two_branches_merge(self):
-        shutil.copy(ROOT / ".gitattributes", self.folder)
-        self.parts_run_by()
-        self.write("one/new", "")
-        self.write("two/new", "")
-        self.commit()
-        self.execute("git", "branch", "other")
-        self.parts_run_by("unit-1")
-        self.commit()
-        self.execute("git", "checkout", "other")
-        self.parts_run_by("unit-2")
-        self.commit()
-        self.execute("git", *AUTHOR, "merge", "--no-gpg-sign", "--no-edit", "-")
-        self.assertEqual(self.parts_run_by(), ["last"])
+    def test_a_named_part_runs_again_and_can_lose_its_pass(self):
+        self.commands_run_by()
+        self.assertEqual(self.commands_run_by("drills", "soak"), ["drill all", "soak 10"])
+        self.write("failing", "soak")
+        self.assertEqual(self.commands_run_by("soak", code=1), ["soak 10"])
+        self.commands_run_by("--status", code=1)
 
-    def test_a_record_is_not_an_input_and_not_an_uncommitted_change(self):
-        self.write("scripts/release_parts.sh", 'part a "echo a >>ran" .\npart b "echo b >>ran" .')
-        self.commit()
-        self.assertEqual(self.parts_run_by(), ["a", "b"])
-        self.assertIn("Still open: 0 of 2", self.output)
-        self.assertNotIn("dirty", self.output)
-        self.write("one/command", "changed")
-        self.assertEqual(self.parts_run_by(), ["a", "b"])
-        self.assertRegex(self.output, r"b +passed at \w+-dirty")
+    def test_a_prefix_selects_its_parts_with_new_seeds_each_time(self):
+        self.commands_run_by("seeds")
+        earlier = self.seeds
+        self.commands_run_by("seeds-1")
+        self.assertEqual(len({*earlier, *self.seeds}), 11)
 
-    def test_a_failed_part_stays_open_and_the_later_parts_run(self):
-        self.write("one/command", "false")
-        self.assertEqual(self.parts_run_by(code=1), ["unit-2", "last"])
-        self.assertRegex(self.output, "unit-1 +open: failed")
+    def test_a_failing_seed_fails_every_run_until_it_is_fixed(self):
+        self.write("bad-seeds", ".*")
+        self.assertIn("test tsan", self.commands_run_by(code=1))
+        self.assertIn("FAILED seed", self.output)
+        self.write("bad-seeds", bad := self.seeds[0])
+        self.assertEqual(self.commands_run_by(code=1), [])
+        self.write("bad-seeds", "")
+        self.commands_run_by("timed-seeds")
+        self.assertIn(bad, self.seeds)
 
-    def test_a_part_stays_open_if_its_inputs_change_while_it_runs(self):
-        self.write("one/command", "touch one/new")
-        self.parts_run_by("unit-1", code=1)
-        self.assertIn("Still open: 3 of 3", self.output)
-
-    def test_an_interrupted_run_resumes_at_its_unfinished_part(self):
-        self.write("two/command", "[[ -e started ]] || { touch started; cat; }")
-        with subprocess.Popen(["scripts/release.sh"], cwd=self.folder, start_new_session=True,
-                              stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
-                              stderr=subprocess.DEVNULL) as first:
-            wait_until("the second part starts", (self.folder / "started").exists)
-            self.parts_run_by(code=1)
-            self.assertIn("another run", self.output)
-            os.killpg(first.pid, signal.SIGTERM)
+    def test_an_interrupt_ends_the_seeds_and_the_next_run_resumes(self):
+        for name, text in (("blocking", "drill"), ("slow-seeds", ""), ("batches", "")):
+            self.write(name, text)
+        with subprocess.Popen(["env", "--default-signal=INT", "scripts/release.sh"],
+                              cwd=self.folder, start_new_session=True, stdin=subprocess.PIPE,
+                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as first:
+            wait_until("the drills start", (self.folder / "blocked").exists)
+            wait_until("the seeds start", lambda: self.lines("batches"))
+            self.assertIn("another run", self.execute("scripts/release.sh", "--reset", code=1))
+            os.killpg(first.pid, signal.SIGINT)
         self.assertEqual(first.returncode, 130)
-        self.assertEqual(self.parts_run_by(), ["unit-2", "last"])
+        for line in self.lines("batches"):
+            # A process that has ended has no working directory, even as a zombie.
+            wait_until("the seeds end", lambda: not os.path.exists(f"/proc/{line.split()[2]}/cwd"))
+        self.write("blocking", "")
+        (self.folder / "slow-seeds").unlink()
+        self.assertEqual(self.commands_run_by(), ["drill all", "test tsan"])
+        self.assertTrue(self.seeds)
 
     def test_an_unknown_part_runs_nothing(self):
-        self.assertEqual(self.parts_run_by("last", "uni", code=1), [])
-        self.assertIn("no part 'uni'", self.output)
+        self.assertEqual(self.commands_run_by("heavy", "fuz", code=1), [])
+        self.assertIn("no part 'fuz'", self.output)
 
 
 class TestReports(_InAFolder):
