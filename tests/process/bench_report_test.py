@@ -15,8 +15,8 @@ sys.path.insert(0, str(PEERS))
 
 import bench  # noqa: E402
 import disk_report  # noqa: E402
-import goals  # noqa: E402
 import plot  # noqa: E402
+import report  # noqa: E402
 from harness.cluster import PROGRAM  # noqa: E402
 from results import Results  # noqa: E402
 from system import BenchError, Running  # noqa: E402
@@ -24,7 +24,8 @@ from system import BenchError, Running  # noqa: E402
 
 def load(system, run, throughput, **changes):
     record = {"kind": "load", "system": system, "nodes": 5, "op": "put", "clients": 64, "run": run}
-    return {**record, "throughput": throughput, "p99_us": 1000, "written_per_op_node": 1, **changes}
+    figures = ("p50_us", "p99_us", "written_per_op_node", "cpu", "nodes_cpu", "others_cpu", "memory_mb")
+    return {**record, **dict.fromkeys(figures, 1), "throughput": throughput, "errors": {}, **changes}
 
 
 class _BenchCase(unittest.TestCase):
@@ -38,31 +39,29 @@ class BenchReport(_BenchCase):
         path.write_text("".join(json.dumps(record) + "\n" for record in records), encoding="utf-8")
         return Results(path)
 
-    def test_a_ratio_is_that_of_one_run_to_the_better_peer(self):
-        results = self.results(
+    def report(self, *records, code=0):
+        self.results(*records)
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            self.assertEqual(report.make(self.directory / "results.jsonl"), code, output.getvalue())
+        return output.getvalue()
+
+    def test_a_ratio_compares_the_same_run_of_two_systems(self):
+        text = self.report(
             *(load("cairn", 1, 100), load("etcd", 1, 20), load("zookeeper", 1, 10)),
-            *(load("cairn", 2, 300), load("etcd", 2, 10), load("zookeeper", 2, 30)),
-            # Without its neighbours it says nothing.
+            *(load("cairn", 2, 300), load("etcd", 2, 10), load("zookeeper", 2, 0)),
             load("cairn", 3, 999),
         )
-        (goal,) = goals.load_goals(results)
-        self.assertEqual(goal.ratios(results), [5, 10])
-        self.assertTrue(goal.met(5) and not goal.met(4.9))
-
-    def test_a_ratio_needs_no_peer_that_was_not_measured(self):
-        results = self.results(load("cairn", 1, 100), load("etcd", 1, 20))
-        (goal,) = goals.load_goals(results)
-        self.assertEqual(goal.ratios(results), [5])
-        self.assertEqual(goal.ratios(self.results(load("cairn", 1, 100))), [])
+        self.assertRegex(text, r"cairn / etcd: ops/s .* 17.50 \(5.00–30.00\) \|")
+        self.assertRegex(text, r"cairn / ZooKeeper: ops/s .* 10.00 \|")
+        self.assertNotIn("other ratios", self.report(load("cairn", 1, 100)))
 
     def test_a_run_in_which_no_page_arrived_has_no_ratio(self) -> None:
-        results = self.results(
-            load("cairn", 1, 1, kind="paged-list"),
-            load("cairn", 2, 1, kind="paged-list", list_us=30),
-            *(load("etcd", run, 1, kind="paged-list", list_us=10) for run in (1, 2)),
+        text = self.report(
+            load("cairn", 1, 1, kind="paged-list", keys=7),
+            load("cairn", 2, 1, kind="paged-list", keys=7, list_us=30),
+            *(load("etcd", run, 1, kind="paged-list", keys=7, list_us=10) for run in (1, 2)),
         )
-        (goal,) = goals.etcd_case_goals(results)
-        self.assertEqual(goal.ratios(results), [3])
+        self.assertRegex(text, r"time per 7 objects .* etcd .* 3.00 \|")
 
     def test_slow_sync_delays_both_kinds_of_sync(self) -> None:
         script = (
@@ -86,29 +85,18 @@ class BenchReport(_BenchCase):
             bench.parse(["--etcd", str(self.directory)])
         self.assertIn("not an executable", said.getvalue())
 
-    def test_the_better_latency_is_the_smaller(self):
-        results = self.results(
-            *(load(name, 1, 1, clients=256, p99_us=p99) for name, p99 in
-              (("cairn", 10), ("etcd", 40), ("zookeeper", 20)))
-        )  # fmt: skip
-        goal = next(goal for goal in goals.load_goals(results) if goal.field == "p99_us")
-        self.assertEqual(goal.ratios(results), [0.5])
-        self.assertFalse(goal.met(0.5))
-
     def test_what_is_measured_again_counts(self):
         results = self.results(load("cairn", 1, 100), load("cairn", 2, 200), load("cairn", 1, 300))
         self.assertEqual(sorted(results.values("throughput", "load", "cairn", 5, "put", 64)), [200, 300])
 
     def test_a_long_chain_is_compared_with_a_short_one_run_by_run(self):
-        results = self.results(
+        text = self.report(
             *(load("cairn", run, throughput, kind="flat", op=op, clients=256, memory_mb=100)
               for op, run, throughput in
               (("short", 1, 100), ("long", 1, 95), ("short", 2, 200), ("long", 2, 100),
                ("short", 3, 10), ("long", 3, 10)))
         )  # fmt: skip
-        rows = [row for row in goals.rows(results, lambda figure, unit: f"{figure} {unit}")]
-        self.assertEqual([row[4] for row in rows], ["0.95 (0.50–1.00)"] + ["1.00 (1.00–1.00)"] * 2)
-        self.assertEqual([row[6] for row in rows], ["yes"] * 3)
+        self.assertRegex(text, r"long chain / short chain: ops/s .* 0.95 \(0.50–1.00\)")
 
     def test_the_plot_is_sound_with_a_single_point(self):
         for records in ([load("cairn", 1, 100)], [load("cairn", 1, 100), load("etcd", 1, 100)]):
@@ -118,18 +106,11 @@ class BenchReport(_BenchCase):
 
     def test_the_table_of_overwrites_shows_whether_a_disk_grows(self):
         results = self.results(
-            *(load("cairn", run, 100 * run, kind="overwrite", op="retain all", clients=None, max_us=9000,
+            *(load("cairn", run, 100 * run, kind="overwrite", op="retain all", clients=None, p99_us=1000, max_us=9000,
                    disk_bytes=run * 1e6, memory_mb=50, errors={"unavailable": 1}) for run in (1, 2, 3, 4))
         )  # fmt: skip
         self.assertEqual(list(disk_report.rows(results)),
                          [["cairn, retain all", "250", "1.0", "9", "2 MB", "4 MB", "50 MB", "50 MB", "4"]])
-
-    def test_one_failed_request_in_any_trial_misses_the_goal_of_members(self):
-        trial = {"kind": "members", "system": "cairn", "nodes": 3, "gap_ms": 40, "failed": 0}
-        results = self.results(*({**trial, "trial": n, "failed": int(n == 2)} for n in (1, 2, 3)))
-        gap, failed = goals.rows(results, lambda figure, unit: str(figure))
-        self.assertEqual((gap[1], failed[1]), ("40", "1"))
-        self.assertNotEqual(gap[-1], failed[-1])
 
     def test_results_are_not_named_as_the_table_or_the_plot_beside_them(self):
         for option, name in (("--results", "r.md"), ("--report", "r.svg")):

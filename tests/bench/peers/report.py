@@ -1,9 +1,9 @@
 """Tables (Markdown, readable as they are) and the plot, from the results of a bench."""
 
 import pathlib
+import statistics
 
 import disk_report
-import goals
 import plot
 from results import TITLES, Results
 
@@ -39,18 +39,17 @@ def _lines(results):
         yield f"left out, for it failed: {failure['what']}, {TITLES[failure['system']]}: " + (
             failure["error"].splitlines()[0]
         )
-    table = list(goals.rows(results, _show))
-    if table:
-        head = ["medians", "cairn", "etcd", "ZooKeeper", "ratio", "wanted", "met"]
-        yield from ("", "", *_table(head, table, "<>>>>><"))
     if results.cases("load"):
         yield from ("", "", *_load_table(results))
     if over_time := list(disk_report.rows(results)):
         yield from ("", "", *_table(disk_report.HEAD, over_time, "<" + ">" * 8))
     others = list(_other_rows(results))
     if others:
-        head = ["other figures", "nodes", "system", "median", "least", "most", "memory of a node"]
-        yield from ("", "", *_table(head, others, "<><>>>>"))
+        head = ["other figures", "nodes", "system", "median", "least", "most", "memory of a node",
+                "cairn / this system"]  # fmt: skip
+        yield from ("", "", *_table(head, others, "<><>>>>>"))
+    if ratios := [row for row in _ratio_rows(results) if row[-1]]:
+        yield from ("", "", *_table(["other ratios", "nodes", "median (range)"], ratios, "<>>"))
 
 
 def _machine(facts):
@@ -97,6 +96,40 @@ def _written(figure, op):
     return "" if figure is None or op != "put" else f"{figure:.0f}"
 
 
+def _ratio(ratios):
+    if not ratios:
+        return ""
+    spread = _spread(ratios, "{:.2f}")
+    return f"{statistics.median(ratios):.2f}" + (f" ({spread})" if spread else "")
+
+
+def _ratio_to_peer(results, field, kind, peer, case):
+    if peer == "cairn":
+        return ""
+    return _ratio(results.ratios(field, (kind, "cairn", *case), (kind, peer, *case)))
+
+
+def _ratio_rows(results):
+    for case in results.cases("load"):
+        nodes, op, clients = case
+        fields = {"throughput": "ops/s", "p50_us": "p50", "p99_us": "p99"}
+        if op == "put":
+            fields["written_per_op_node"] = "bytes written"
+        for peer in results.systems("load"):
+            for field, name in fields.items():
+                yield [f"{op}, {clients} clients, cairn / {TITLES[peer]}: {name}", str(nodes),
+                       _ratio_to_peer(results, field, "load", peer, case)]  # fmt: skip
+    for nodes, clients in sorted({(nodes, clients) for nodes, _, clients in results.cases("flat")}):
+        long, short = (("flat", "cairn", nodes, chain, clients) for chain in ("long", "short"))
+        for field, name in (("throughput", "ops/s"), ("p99_us", "p99"), ("memory_mb", "memory")):
+            yield [f"put, {clients} clients, long chain / short chain: {name}", str(nodes),
+                   _ratio(results.ratios(field, long, short))]  # fmt: skip
+    for case in results.cases("disk"):
+        for record in results.records("disk", "cairn", *case).values():
+            yield [f"disk usage / size of the blocks, {record['keys']:,} keys", str(case[0]),
+                   _ratio([record["disk_bytes"] / record["blocks_bytes"]])]  # fmt: skip
+
+
 def _other_rows(results):
     for kind, field, unit, words in (
         ("failover", "gap_ms", "gap", "longest gap in writes after kill -9 of the leader"),
@@ -105,14 +138,37 @@ def _other_rows(results):
         ("members", "failed", "requests", "failed while all nodes are replaced"),
         ("members", "throughput", "/s", "puts while all nodes are replaced, and afterwards"),
         ("members", "seconds", "s", "one node grows to three and all are replaced, {keys:,} keys"),
+        ("cost", "nodes_cpu", "", "{clients:,} puts a second: cores used by all nodes"),
+        ("cost", "p50_us", "ms", "{clients:,} puts a second: p50"),
+        ("cas", "throughput", "/s", "compare-and-set, {clients} clients, {op}"),
+        ("cas", "p99_us", "ms", "compare-and-set, {clients} clients, {op}: p99"),
+        ("scan", "throughput", "/s", "scan beside 64 writers: keys"),
+        ("scan", "writes_kept", "", "scan beside 64 writers: share of the full write rate"),
+        ("count", "us", "ms", "counting a prefix of all keys"),
+        ("replay", "throughput", "/s", "past changes to one watcher"),
+        ("watch", "writes_kept", "", "10,000 puts a second, 1,100 watches: share of the full rate"),
+        ("watch", "p99_us", "ms", "from a put's reply to the watcher's event, p99"),
+        ("leases", "leader_cpu", "", "10,000 leases kept alive: cores used by the leader"),
+        ("leases", "written_bytes", "B", "10,000 leases kept alive: written by the leader"),
+        ("door", "throughput", "/s", "{op} by etcd's client, {clients} clients"),
+        ("door", "nodes_us_per_op", "µs", "{op} by etcd's client, {clients} clients: CPU time"),
+        ("fan-out", "throughput", "/s", "events to 1,000 watchers by etcd's client"),
+        ("fan-out", "memory_mb", "MB", "events to 1,000 watchers by etcd's client: memory"),
+        ("values", "throughput", "/s", "{op} of {clients:,} bytes, 16 clients"),
+        ("values", "written_per_byte", "", "{op} of {clients:,} bytes: written per byte and node"),
+        ("flat", "throughput", "/s", "put, {clients} clients, {op} chain"),
+        ("flat", "p99_us", "ms", "put, {clients} clients, {op} chain: p99"),
         ("backup", "seconds", "s", "backup, {clients:,} keys"),
         ("backup", "file_bytes", "disk", "backup, {clients:,} keys: the file"),
         ("backup", "peak_mb", "MB", "backup, {clients:,} keys: peak memory of the command"),
         ("backup", "grown_mb", "MB", "backup, {clients:,} keys: growth of a node"),
         ("beside_backup", "throughput", "/s", "puts beside backups, {clients:,} keys"),
+        ("beside_backup", "writes_kept", "", "puts beside backups: share of the full rate"),
         ("restore", "seconds", "s", "restore, {clients:,} keys"),
+        ("restore", "until_served", "s", "restore, start and first read, {clients:,} keys"),
         ("restore", "peak_mb", "MB", "restore, {clients:,} keys: peak memory of the command"),
         ("delete", "seconds", "s", "delete of {clients:,} keys"),
+        ("delete", "longest_turn_us", "ms", "delete of {clients:,} keys: longest turn"),
         ("delete", "grown_mb", "MB", "delete of {clients:,} keys: growth of a node"),
         ("checkpoint", "seconds", "s", "cairn prune, {clients:,} keys"),
         ("checkpoint", "grown_mb", "MB", "cairn prune, {clients:,} keys: growth of a node"),
@@ -156,6 +212,7 @@ def _other_rows(results):
         ("large_restart", "seconds", "s", "its restart after kill -9, to the first read"),
         ("large_list", "seconds", "s", "a list of all its keys"),
         ("filled", "seconds", "s", "filling {keys:,} keys"),
+        ("filled", "memory_mb", "MB", "memory of a node, {keys:,} keys"),
         ("restart", "seconds", "s", "restart to the first linearizable read, {keys:,} keys"),
         ("restart_all", "seconds", "s", "the same, all nodes killed at once, {keys:,} keys"),
         ("catch_up", "seconds", "s", "caught up with {missed:,} writes, {keys:,} keys"),
@@ -175,6 +232,7 @@ def _other_rows(results):
                     _show(min(values), unit),
                     _show(max(values), unit),
                     _show(results.median("memory_mb", kind, system, *case), "MB"),
+                    _ratio_to_peer(results, field, kind, system, case),
                 ]
 
 

@@ -50,13 +50,12 @@ class Results:
         values = self.values(*words)
         return statistics.median(values) if values else None
 
-    def ratios(self, field, kind, case, best_of, choose=max):
-        """cairn's figure by the better one of the others', a ratio for each run that has them all."""
-        ours = self.records(kind, "cairn", *case)
-        theirs = [self.records(kind, name, *case) for name in best_of]
+    def ratios(self, field, case, other):
+        """Divides a figure of `case` by that of `other`, for each run that measured both. Both are
+        arguments of `records`."""
+        theirs = self.records(*other)
         found = []
-        for turn, record in ours.items():
-            others = [records.get(turn, {}).get(field) for records in theirs]
-            if None not in (record.get(field), *others) and choose(others):
-                found.append(record[field] / choose(others))
+        for turn, record in self.records(*case).items():
+            if record.get(field) is not None and (divisor := theirs.get(turn, {}).get(field)):
+                found.append(record[field] / divisor)
         return found
