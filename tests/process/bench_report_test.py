@@ -9,12 +9,14 @@ import sys
 import tempfile
 import unittest
 import xml.etree.ElementTree
+from unittest import mock
 
 PEERS = pathlib.Path(__file__).resolve().parents[1] / "bench" / "peers"
 sys.path.insert(0, str(PEERS))
 
 import bench  # noqa: E402
 import disk_report  # noqa: E402
+import parts  # noqa: E402
 import plot  # noqa: E402
 import report  # noqa: E402
 from harness.cluster import PROGRAM  # noqa: E402
@@ -62,6 +64,26 @@ class BenchReport(_BenchCase):
             *(load("etcd", run, 1, kind="paged-list", keys=7, list_us=10) for run in (1, 2)),
         )
         self.assertRegex(text, r"time per 7 objects .* etcd .* 3.00 \|")
+
+    def test_each_limit_fails_a_single_run_of_cairn_and_none_of_a_peer(self):
+        at_limits = {"node_peak_mb": 512, "max_us": 2_000_000, "gap_ms": 1, "disk_bytes": 1}
+        for kind in ("load", "door", "failover", "stop", "kubernetes", "overwrite"):
+            good = [load("cairn", run, 1, kind=kind, **at_limits) for run in (1, 2, 3)]
+            for fault, message in (({"errors": {"unavailable": 1}}, "1 puts failed"),
+                                   ({"node_peak_mb": 512.1}, "a node used 512.1 MB"),
+                                   ({"max_us": 2_001_000}, "a put took 2.001 s")):  # fmt: skip
+                with self.subTest(kind=kind, fault=fault), mock.patch("disk_report.draw", lambda _: None):
+                    self.report(*good, {**good[1], **fault, "system": "etcd"})
+                    text = self.report(*good, {**good[1], **fault}, code=1)
+                    self.assertRegex(text, f"FAILED: {kind}, .*run 2: {message}")
+
+    def test_a_second_attempt_does_not_hide_a_failed_put_of_cairn(self):
+        for name, errors in (("cairn", {"unavailable": 1}), ("etcd", {})):
+            system = mock.Mock()
+            system.name = name
+            attempts = [{"errors": {"unavailable": 1}}, {"errors": {}}]
+            with mock.patch("parts._measured_load", side_effect=attempts):
+                self.assertEqual(parts.load_of(mock.Mock(seconds=1), system, "put", 1)["errors"], errors)
 
     def test_slow_sync_delays_both_kinds_of_sync(self) -> None:
         script = (
@@ -125,6 +147,14 @@ class BenchReport(_BenchCase):
 
 
 class BenchRun(_BenchCase):
+    def test_a_real_node_above_the_memory_limit_fails_the_benchmark(self):
+        words = ["--only", "stop", "--nodes", "3", "--trials", "1", "--results", f"{self.directory}/r.jsonl"]
+        with mock.patch("limits.MAX_NODE_MB", 1), mock.patch("signal.signal"):
+            with contextlib.redirect_stdout(io.StringIO()) as output:
+                self.assertEqual(bench.main(words), 1)
+        self.assertIn("FAILED: stop, 3 nodes, run 1: a node used", output.getvalue())
+        self.assertTrue(Results(words[-1]).values("max_us", "stop", "cairn", 3))
+
     def test_the_bench_measures_a_cluster_and_leaves_nothing_behind(self):
         path = self.directory / "new.jsonl"
         words = ["--only", "put,get,recovery,flat,bulk,disk,wiped,members", "--nodes", "3", "--clients", "2", "--seconds", "1"]

@@ -20,6 +20,7 @@ import etcd_cases
 import kubernetes
 import machine
 import members
+import meter
 import model
 import parts
 import report
@@ -64,7 +65,6 @@ class Bench:
         self._began = time.monotonic()
         RESULTS.mkdir(parents=True, exist_ok=True)
         self.path = options.results or RESULTS / f"{time.strftime('%Y%m%d-%H%M%S')}.jsonl"
-        self._file = open(self.path, "a", encoding="utf-8")  # for as long as the bench runs
 
     def say(self, sentence):
         print(f"{_clock(time.monotonic() - self._began)}  {sentence}", file=sys.stderr, flush=True)
@@ -72,9 +72,11 @@ class Bench:
     def record(self, kind, system=None, **findings):
         line = {"kind": kind, **findings}
         if system is not None:
-            line = {"kind": kind, "system": system.name, "nodes": system.size, **findings}
-        self._file.write(json.dumps(line) + "\n")
-        self._file.flush()
+            peak = max(map(meter.peak_memory, system.pids().values()), default=0)
+            line = {"kind": kind, "system": system.name, "nodes": system.size,
+                    "node_peak_mb": round(peak, 1), **findings}  # fmt: skip
+        with open(self.path, "a", encoding="utf-8") as file:
+            file.write(json.dumps(line) + "\n")
 
     def failed(self, what, system, error):
         self.failures += 1
@@ -209,8 +211,7 @@ def main(words):
     except KeyboardInterrupt:
         print(f"bench.sh: interrupted; what was found is in {bench.path}", file=sys.stderr)
         return 130
-    report.make(bench.path, options.svg)
-    return 1 if bench.failures else 0
+    return 1 if report.make(bench.path, options.svg) or bench.failures else 0
 
 
 if __name__ == "__main__":

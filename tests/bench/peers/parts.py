@@ -99,12 +99,13 @@ def throughput(bench):
 
 def load_of(bench, system, op, clients):
     """A cluster that was stopped for a while may still elect a leader when it has served again, and
-    then a load sees errors: it is measured anew, but not for ever."""
+    then a load sees errors: it is measured anew, but not for ever. cairn's puts are never
+    repeated, because a failed put must fail the benchmark."""
     for attempt in range(1, MOST_ATTEMPTS + 1):
         # The warm-up is a run of its own, so that all operations are counted where bytes are.
         system.load(op, clients, THROUGHPUT_KEYS, seconds=min(WARMUP_SECONDS, bench.seconds))
         found = _measured_load(bench, system, op, clients)
-        if not found["errors"]:
+        if not found["errors"] or (system.name, op) == ("cairn", "put"):
             break
         bench.say(f"attempt {attempt} saw errors: {found['errors']}")
     return {**found, "attempts": attempt}
@@ -182,8 +183,7 @@ def _lose_leader(system, end, seconds):
     system.settle()
     return {
         "gap_ms": figures["longest_gap_us"] / 1000,
-        "operations": figures["operations"],
-        "errors": figures["errors"],
+        **{name: figures[name] for name in ("operations", "max_us", "errors")},
     }
 
 

@@ -4,15 +4,18 @@ import pathlib
 import statistics
 
 import disk_report
+import limits
 import plot
 from results import TITLES, Results
 
 
 def make(path, svg=None):
-    """Prints the report, and leaves it and the plot beside the results. An exit code."""
+    """Prints the report, and leaves it and the plot beside the results. Returns the exit code,
+    which is 1 if cairn has exceeded a limit."""
     path = pathlib.Path(path)
     results = Results(path)
-    text = "\n".join(_lines(results))
+    violations = [f"\nFAILED: {message}" for message in limits.violations(results)]
+    text = "\n".join([*_lines(results), *violations])
     path.with_suffix(".md").write_text(text + "\n", encoding="utf-8")
     made = [path, path.with_suffix(".md")]
     picture = plot.draw(results)
@@ -29,7 +32,7 @@ def make(path, svg=None):
     except ImportError:
         print("\nThe plot of the part disk needs matplotlib: install python3-matplotlib, and use --report.")
     print("\nIn files: " + " ".join(map(str, made)))
-    return 0
+    return 1 if violations else 0
 
 
 def _lines(results):
