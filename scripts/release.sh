@@ -51,10 +51,11 @@ run_seeds() {
   { ls "$results/$1.pending"; seq "$first" "$seed_batch" $((first + $2 - 1)); } |
     nice -n 19 xargs -P "$(nproc)" -n 1 bash -c '
       [[ ! -e $1.stop || -e $1.pending/$3 ]] || exit 0
-      touch "$1.pending/$3"
-      build/cairn-sim --shrink --count "$2" --from "$3" || { touch "$1.stop"; exit 1; }
-      rm "$1.pending/$3"' batch "$results/$1" "$seed_batch" |
-    sed -u '/ of the runs)$/d'
+      build/cairn-sim --shrink --count "$2" --from "$3" &>"$1.pending/$3"
+      code=$?
+      grep -v " of the runs)$" "$1.pending/$3"
+      ((code == 0)) || { touch "$1.stop"; exit 1; }
+      rm "$1.pending/$3"' batch "$results/$1" "$seed_batch"
 }
 
 # run_shard INDEX COUNT COMMAND...: passes each COUNT-th line of the input, from line INDEX, to the command.
