@@ -18,6 +18,7 @@ import disk
 import door
 import etcd_cases
 import kubernetes
+import limits
 import machine
 import members
 import meter
@@ -72,9 +73,9 @@ class Bench:
     def record(self, kind, system=None, **findings):
         line = {"kind": kind, **findings}
         if system is not None:
-            peak = max(map(meter.peak_memory, system.pids().values()), default=0)
-            line = {"kind": kind, "system": system.name, "nodes": system.size,
-                    "node_peak_mb": round(peak, 1), **findings}  # fmt: skip
+            line = {"kind": kind, "system": system.name, "nodes": system.size, **findings}
+        if kind in limits.KINDS:
+            line["node_peak_mb"] = round(max(map(meter.peak_memory, system.pids().values())), 1)
         with open(self.path, "a", encoding="utf-8") as file:
             file.write(json.dumps(line) + "\n")
 
