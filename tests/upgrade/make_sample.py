@@ -2,7 +2,7 @@
 """Makes the sample of a release: a stopped cluster of three nodes, with its keys, a receipt, two
 backups, and what the release answers about its data. process.Upgrade asks today's binary the same.
 
-    CAIRN_PROGRAM=PROGRAM tests/upgrade/make_sample.py [--one-node] NAME
+    CAIRN_PROGRAM=PROGRAM tests/upgrade/make_sample.py [--one-node | --cluster-version N] NAME
 """
 
 import argparse
@@ -162,7 +162,6 @@ def fill(cluster):
         r"readmit: node 3.*keys that sign heads", cluster.cairn("chain").text, re.DOTALL))
     steady_leader(cluster)
     ok(cluster, "backup", cluster.directory / "backup.cairn", *accepted)
-    ok(cluster, "upgrade")  # The large value below the base keeps the form of version 4.
     write_across_restarts(cluster)
     fill_index(cluster)
     ok(cluster, "put", "contract", "signed", "--receipt", cluster.directory / "contract.proof",
@@ -191,10 +190,10 @@ def files_of(root, paths):
             if path.is_file() and not LEFT_OUT.fullmatch(path.name)}
 
 
-def sample_of_cluster(cluster):
+def sample_of_cluster(cluster, version):
     """Returns the content of each file by its name."""
     root = cluster.directory
-    cluster.server_words = ("--cluster-version", "4")
+    cluster.server_words = ("--cluster-version", version)
     ok(cluster, "keys", "init")
     table = ok(cluster, "keys", "new", "billing", "--out", root / "keys/billing.key").text
     with cluster.config.open("a") as file:
@@ -242,6 +241,8 @@ def main():
     parser.add_argument("name", help="of the archive: the commit, or the cluster version")
     parser.add_argument("--one-node", action="store_true",
                         help="only the directory of a single node, with a few keys")
+    parser.add_argument("--cluster-version", default="4", metavar="N",
+                        help="the version of the cluster of three nodes (default: 4)")
     options = parser.parse_args()
     path = (HERE if options.one_node else HERE / "clusters") / f"{options.name}.tar.xz"
     if path.exists():
@@ -249,7 +250,8 @@ def main():
     cluster = Cluster(1 if options.one_node else 3, name="upgrade", host=ADDRESS)
     cluster.wrap_of = lambda node: RENAMED
     try:
-        files = sample_of_node(cluster) if options.one_node else sample_of_cluster(cluster)
+        files = (sample_of_node(cluster) if options.one_node
+                 else sample_of_cluster(cluster, options.cluster_version))
         pack(files, cluster.directory, path)
     finally:
         cluster.close()
