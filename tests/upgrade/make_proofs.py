@@ -67,9 +67,10 @@ class Collector:
         self.save(f"{name}-hash-only", "receipt", str(done.json["slot"]), "--hash-only", "-o")
 
     def save_stage(self, name):
-        """Saves a receipt, a proof of entries and a head under the current signers."""
+        """Saves a receipt, proofs of entries and of changes, and a head under the current keys."""
         self.save(f"{name}-receipt", "put", "stage", name, "--receipt")
         self.save(f"{name}-value", "get", "stage", "--proof")
+        self.save(f"{name}-changes", "history", "stage", "--proof")
         self.save(f"{name}-head", "head", "-o")
 
     def save_new_operations(self):
@@ -160,9 +161,26 @@ def entries(proofs):
     assert (proofs.folder / "parts.proof.part2").exists()
     ok(cluster, "del", "parts/", "--prefix")
     ok(cluster, "compact", past)
-    proofs.save("changes", "history", "admins/", "--prefix", "--proof")
-    proofs.save("changes-hash-only", "history", "parts/", "--prefix", "--hash-only", "--proof")
-    proofs.save("changes-parts", "history", "parts/", "--prefix", "--from", past, "--proof")
+
+
+def changes(proofs):
+    """Proves the writes of `receipts` and `entries`. Pruning would remove their blocks."""
+    revision = str(proofs.cluster.put("log/1", "first")["revision"])
+    proofs.cluster.put("log/2", "second")
+    for name, *words in (
+        ("changes", "admins/", "--prefix"),
+        ("changes-of-key", "color"),
+        ("changes-with-lease", "worker"),
+        ("changes-large-delete", "many/", "--prefix", "--hash-only"),
+        ("changes-empty", "nobody/", "--prefix"),
+        ("changes-span", "log/", "--prefix", "--from", revision, "--at", revision),
+        ("changes-append-only", "log/", "--prefix"),
+        ("changes-parts", "parts/", "--prefix"),
+    ):
+        proofs.save(name, "history", *words, "--proof")
+    assert (proofs.folder / "changes-parts.proof.part2").exists()
+    proofs.record_answer("prove", "verify", "changes-append-only.proof", "--prefix", "log/",
+                         "--append-only")
 
 
 def heads(proofs):
@@ -278,8 +296,13 @@ def over_http(proofs):
         "success": [{"request_range": {**key, "revision": revision}},
                     {"request_put": {**key, "ignore_value": True}},
                     {"request_txn": {"success": [{"request_delete_range": admins}]}}]})
-    proofs.path("http-nested-txn").write_bytes(ask(f"/receipt?key=color&revision={revision + 1}"))
-    proofs.path("http-prefix").write_bytes(ask("/proof?prefix=c"))
+    for name, path in (
+        ("nested-txn", f"/receipt?key=color&revision={revision + 1}"),
+        ("prefix", "/proof?prefix=c"),
+        ("changes", f"/proof?prefix=admins/&changes=1&from_revision={revision + 1}&offset=1"),
+        ("head-since", f"/head?since={proofs.size_of('imported-head')}"),
+    ):
+        proofs.path(f"http-{name}").write_bytes(ask(path))
 
 
 def fork(proofs):
@@ -314,7 +337,7 @@ def from_a_cluster_with_keys(cluster, folder, recorded):
     proofs.save_stage("version-1")
     steady_leader(cluster)
     ok(cluster, "upgrade")
-    for step in (receipts, entries, heads, pruning, members):
+    for step in (receipts, entries, changes, heads, pruning, members):
         step(proofs)
     proofs.save_new_operations()
     proofs.record_verdicts()
