@@ -1,16 +1,9 @@
-"""A cluster of the release 62662c85, and one of bab981bf, with keys and large values, is upgraded
-node by node under load, taken back, and upgraded again. In between it prunes and replaces members.
-Then `cairn upgrade` runs under load, after which the old release must refuse the directories.
-The client of 62662c85 also runs its commands against today's nodes, at cluster versions 4 and 5.
+"""Tests today's binary with each release: the old client against today's nodes, and a rolling
+upgrade and downgrade under load. tests/upgrade/README.md lists the steps for each release.
 
-A cluster of the release 3b89c5c is upgraded node by node and taken back again, with and without
-keys, while clients of that release write and read. Then it is upgraded for good by `cairn upgrade`.
-It prunes the blocks that the release wrote. No put fails, and none is lost. At the end a backup
-from before the upgrade is restored. Another cluster of that release grows, and all its nodes are
-replaced, while its clients keep their cluster file.
-
-Each release is built from the git history, once, into build/releases. 3b89c5c compiles on Debian 12
-and not on Debian 13: there, name a binary of it with --old. The builds need these packages.
+Each release is built from the git history, once, into ~/.cache/cairn/releases. 3b89c5c compiles on
+Debian 12 and not on Debian 13: there, name a binary of it with --old. The builds need these
+packages.
 
 packages: git librocksdb-dev libmimalloc-dev libxxhash-dev libspdlog-dev libfmt-dev
 """
@@ -21,61 +14,45 @@ import pathlib
 import shutil
 import sys
 import traceback
+import typing
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent), str(HERE / "releases")]
 
 from harness.case import steady_leader  # noqa: E402
 from harness.cluster import PROGRAM  # noqa: E402
-from history import program_of  # noqa: E402
+from history import binary_of  # noqa: E402
 from mixed_cluster import MixedCluster  # noqa: E402
-from old_client import ClientOfRelease04, OldClient  # noqa: E402
-from oldest_client import serves_the_oldest_client  # noqa: E402
+from old_client import ClientSince04, OldClient  # noqa: E402
+from oldest_client import its_client_without_keys  # noqa: E402
 from upgrade_stories import NEWEST, Growth, Migration, RoundTrip, Story  # noqa: E402
 
 
+def story(steps, keys=True):
+    """Returns a part that plays the steps, in a cluster with or without keys."""
+    def part(cluster):
+        if keys:
+            cluster.ok("keys", "init")
+        steps(cluster).play()
+
+    part.__name__ = f"{steps.__name__} {'with' if keys else 'without'} keys"
+    return part
+
+
 def a_new_cluster(cluster):
-    cluster.kinds = dict.fromkeys(cluster.nodes, "new")
-    steady_leader(cluster.form())
+    cluster.form_with_new_nodes()
     OldClient(cluster, version=4).try_all()
-    print("the old client is served", flush=True)
 
 
-def without_keys(cluster):
-    Story(cluster).play()
-
-
-def with_keys(cluster):
-    cluster.ok("keys", "init")
-    Story(cluster).play()
-
-
-def growth_without_keys(cluster):
-    Growth(cluster).play()
-
-
-def growth_with_keys(cluster):
-    cluster.ok("keys", "init")
-    Growth(cluster).play()
-
-
-def migration_with_keys(cluster):
-    cluster.ok("keys", "init")
-    Migration(cluster).play()
-
-
-def round_trip_with_keys(cluster):
-    cluster.ok("keys", "init")
-    RoundTrip(cluster).play()
+def its_client_with_new_nodes(cluster):
+    cluster.form_with_new_nodes()
+    ClientSince04(cluster, cluster.first_version).try_all()
 
 
 def its_client_across_the_upgrade(cluster):
-    cluster.kinds = dict.fromkeys(cluster.nodes, "new")
-    steady_leader(cluster.form())
-    ClientOfRelease04(cluster, version=4).try_all()
+    its_client_with_new_nodes(cluster)
     cluster.ok("upgrade", "--timeout", "30", kind="new")
-    ClientOfRelease04(cluster, version=NEWEST).try_all()
-    print("the old client is served", flush=True)
+    ClientSince04(cluster, NEWEST).try_all()
 
 
 def its_nodes_on_new_directories(cluster):
@@ -96,28 +73,36 @@ def its_nodes_on_new_directories(cluster):
         cluster.start()
         steady_leader(cluster)
         assert cluster.get("k") == value
+        versions = Story(cluster).versions()
+        assert versions == {4 if words[0] == "import" else cluster.first_version}, versions
         print(f"the old nodes run after today's {words[0]}", flush=True)
 
 
-def its_client_with_new_nodes(cluster):
-    cluster.server_words = ("--cluster-version", str(NEWEST))
-    cluster.kinds = dict.fromkeys(cluster.nodes, "new")
-    steady_leader(cluster.form())
-    ClientOfRelease04(cluster, version=NEWEST).try_all()
-    print("the old client is served", flush=True)
+class Release(typing.NamedTuple):
+    option: str  # names a binary that is already built
+    newest_version: int  # the highest cluster version that the release supports
+    parts: dict  # by the version at which the cluster begins; None is the nodes' default
+    proves_changes: bool = False
 
 
-PARTS = {
-    "62662c85": (its_client_with_new_nodes, its_client_across_the_upgrade,
-                 its_nodes_on_new_directories, round_trip_with_keys),
-    "bab981bf": (migration_with_keys,),
-    "3b89c5c": (a_new_cluster, without_keys, with_keys, growth_without_keys, growth_with_keys),
+WITH_OLD_NODES = (its_nodes_on_new_directories, story(RoundTrip))
+RELEASES = {
+    "875e0355": Release("--release-0.5", 5, {
+        4: (its_client_across_the_upgrade, *WITH_OLD_NODES),
+        5: (its_client_with_new_nodes, *WITH_OLD_NODES)}, proves_changes=True),
+    "62662c85": Release("--release-0.4", 4, {
+        4: (its_client_across_the_upgrade, *WITH_OLD_NODES), 5: (its_client_with_new_nodes,)}),
+    "bab981bf": Release("--previous", 4, {None: (story(Migration),)}),
+    "3b89c5c": Release("--old", 1, {None: (a_new_cluster, story(Story, keys=False), story(Story),
+                                           story(Growth, keys=False), story(Growth))}),
+    "605a1b4": Release("--oldest", 1, {None: (its_client_without_keys,)}),
 }
 
 
-def passes(programs, part):
-    print(part.__name__.replace("_", " ").capitalize(), flush=True)
-    cluster = MixedCluster(programs)
+def passes(programs, release, version, part):
+    print(f"Part: {part.__name__.replace('_', ' ')}, at cluster version {version or 'default'}",
+          flush=True)
+    cluster = MixedCluster(programs, release, version)
     try:
         part(cluster)
         return True
@@ -133,32 +118,31 @@ def passes(programs, part):
 
 def executable(path):
     if not (os.path.isfile(path) and os.access(path, os.X_OK)):
-        raise argparse.ArgumentTypeError(f"{path} is no program")
+        raise argparse.ArgumentTypeError(f"{path} is not an executable file")
     return os.path.abspath(path)
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.partition("\npackages:")[0])
-    parser.add_argument("--only", choices=PARTS, help="test only the upgrade from this release")
-    parser.add_argument("--release-0.4", dest="release_04", type=executable, metavar="BINARY",
-                        help="a binary of 62662c85 (else it is built)")
-    parser.add_argument("--previous", type=executable, metavar="PROGRAM",
-                        help="a binary of bab981bf (else it is built)")
-    parser.add_argument("--old", type=executable, metavar="PROGRAM",
-                        help="a binary of 3b89c5c (else it is built)")
-    parser.add_argument("--new", type=executable, metavar="PROGRAM", default=PROGRAM,
-                        help="today's program (else $CAIRN_PROGRAM, else build/cairn)")
-    parser.add_argument("--oldest", type=executable, metavar="PROGRAM",
-                        help="a program of 605a1b4, whose client is tried before 3b89c5c")
+    parser.add_argument("--only", choices=RELEASES, help="test only this release")
+    parser.add_argument("--new", type=executable, metavar="BINARY", default=PROGRAM,
+                        help="today's binary (else $CAIRN_PROGRAM, else build/cairn)")
+    for commit, release in RELEASES.items():
+        parser.add_argument(release.option, dest=commit, type=executable, metavar="BINARY",
+                            help=f"a binary of {commit} (else it is built)")
     options = parser.parse_args()
-    given = {"62662c85": options.release_04, "bab981bf": options.previous, "3b89c5c": options.old}
-    for release in [options.only] if options.only else PARTS:
-        print(f"From {release}", flush=True)
-        programs = {"old": given[release] or str(program_of(release)), "new": options.new}
-        if options.oldest and release == "3b89c5c":
-            serves_the_oldest_client(programs, options.oldest)
-        if not all(passes(programs, part) for part in PARTS[release]):
+    given = vars(options)
+    commits = [options.only] if options.only else list(RELEASES)
+    if options.only == "3b89c5c" and given["605a1b4"]:
+        commits.insert(0, "605a1b4")
+    for commit in commits:
+        print(f"From {commit}", flush=True)
+        release = RELEASES[commit]
+        programs = {"old": given[commit] or binary_of(commit), "new": options.new}
+        if not all(passes(programs, release, version, part)
+                   for version, parts in release.parts.items() for part in parts):
             return 1
+        print(f"{commit} passed", flush=True)
     return 0
 
 

@@ -1,5 +1,6 @@
-"""Programs of earlier releases, built from the git history."""
+"""Builds the binaries of earlier releases from the git history, into the user's cache."""
 
+import fcntl
 import os
 import pathlib
 import platform
@@ -8,6 +9,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
+CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or "~/.cache").expanduser().resolve()
 WAY_OUT = "name a binary of that release (see --help)"
 ONLY_ON_DEBIAN_12 = ("3b89c5c",)
 
@@ -38,18 +40,14 @@ def require_a_system_for(commit):
                  f"{system['PRETTY_NAME']}. Run this part on Debian 12, or {WAY_OUT}.")
 
 
-def program_of(commit):
-    """Builds the program of the commit, unless build/releases has it; returns its path."""
-    folder = ROOT / "build" / "releases" / commit
-    program, source, log = folder / "cairn", folder / "source", folder / "build.log"
-    if program.exists():
-        return program
+def build(commit, binary):
+    source, log = binary.with_name("source"), binary.with_name("build.log")
     if commit in ONLY_ON_DEBIAN_12:
         require_a_system_for(commit)
     sources = sources_of(commit)
     print(f"Building {commit}, once; that takes some minutes. The log is {log}", flush=True)
     shutil.rmtree(source, ignore_errors=True)
-    source.mkdir(parents=True)
+    source.mkdir()
     subprocess.run(["tar", "-x", "-C", source], input=sources, check=True)
     # As in scripts/lib/lib.sh: compiled files are shared with checkouts in other folders.
     environment = {**os.environ, "CCACHE_BASEDIR": str(source), "CCACHE_NOHASHDIR": "1"}
@@ -62,6 +60,25 @@ def program_of(commit):
                 tail = "\n".join(log.read_text("utf-8", "replace").splitlines()[-20:])
                 sys.exit(f"{tail}\n{commit} can't be built; the whole log is {log}. "
                          f"Build it on Debian 12, or {WAY_OUT}.")
-    (source / "build" / "cairn").rename(program)
+    # The rename is atomic, so an interrupted build leaves no partial binary.
+    (source / "build" / "cairn").rename(binary)
     shutil.rmtree(source)
-    return program
+
+
+def starts(binary):
+    try:
+        return subprocess.run([binary, "--help"], capture_output=True, check=False).returncode == 0
+    except OSError:
+        return False
+
+
+def binary_of(commit):
+    """Returns the path of the commit's binary. Builds the binary if the cache lacks it, or if it
+    no longer starts, as after an upgrade of the system's libraries."""
+    binary = CACHE / "cairn" / "releases" / commit / "cairn"
+    binary.parent.mkdir(parents=True, exist_ok=True)
+    with binary.with_name("lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # Another clone may be building the same commit.
+        if not starts(binary):
+            build(commit, binary)
+    return str(binary)

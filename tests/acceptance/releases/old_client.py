@@ -1,4 +1,4 @@
-"""What a client of 3b89c5c or 62662c85 does with a cluster, whichever program its nodes run."""
+"""Runs the commands of a client of release 0.2 or later against nodes of any release."""
 
 import itertools
 import json
@@ -140,16 +140,18 @@ class OldClient:
             self.old("verify", "--cluster")
 
 
-class ClientOfRelease04(OldClient):
-    """The client of 62662c85 also supports values above 1 MiB, statements, backups and members."""
+class ClientSince04(OldClient):
+    """Since 0.4.0, a client also supports values above 1 MiB, statements, backups and members."""
 
     def try_all(self):
         super().try_all()
-        if self.version == 4:
+        if self.version <= self.cluster.release.newest_version:
             self.backups()
         else:
             self.refused_backups()
             self.version_record()
+        if self.cluster.release.proves_changes:
+            self.changes()
         assert self.old("export").out == self.new("export").out
         members = self.old("member", "list", "--json", kind="old").json["members"]
         assert {each["id"]: each["role"] for each in members} == self.cluster.members(), members
@@ -176,6 +178,17 @@ class ClientOfRelease04(OldClient):
                 assert receipt["outcome"]["changes"][0]["key"] == self.name, receipt
                 assert value["entries"]["items"][0]["key"] == self.name, value
 
+    def changes(self):
+        """Both releases verify the proofs of changes of both releases."""
+        key, file = f"{self.name}.log", self.cluster.directory / f"{self.name}.changes"
+        self.old("put", key, "v")
+        self.new("del", key)
+        trust = ("--cluster-key", self.old("key").text.strip())
+        for run, kind in itertools.product((self.old, self.new), self.cluster.programs):
+            run("history", key, "--proof", file)
+            proven = self.cluster.ok("prove", "verify", file, "--json", *trust, kind=kind).json
+            assert [item["op"] for item in proven["changes"]["items"]] == ["put", "del"], proven
+
     def version_record(self):
         """It reads and proves the request that sets a version which it does not support."""
         blocks = self.old("chain", "--json").lines
@@ -196,16 +209,17 @@ class ClientOfRelease04(OldClient):
             assert done.code == 2 and f"version {self.version}" in done.text + done.err, done
 
     def backups(self):
-        """Both releases verify a series that the old client begins and the new client ends."""
+        """Both releases verify a series of backups that one client begins and the other ends."""
         key = self.old("key").text.strip()
-        series = []
-        for number, run in enumerate((self.old, self.old, self.new)):
-            after = ("--after", series[-1]) if series else ()
-            series.append(self.cluster.directory / f"{self.name}.{number}.cairn")
-            run("put", self.name, str(number))
-            run("backup", series[-1], *after)
-        for kind in self.cluster.programs:
-            self.cluster.ok("backup", "verify", *series, "--cluster-key", key, kind=kind)
+        for first, last in itertools.permutations(self.cluster.programs):
+            series = []
+            for number, kind in enumerate((first, first, last)):
+                after = ("--after", series[-1]) if series else ()
+                series.append(self.cluster.directory / f"{self.name}.{first}.{number}.cairn")
+                self.cluster.put(self.name, str(number))
+                self.old("backup", series[-1], *after, kind=kind)
+            for kind in self.cluster.programs:
+                self.cluster.ok("backup", "verify", *series, "--cluster-key", key, kind=kind)
 
 
 def _make_interruptible():

@@ -10,7 +10,7 @@ import time
 from harness.case import report_of, steady_leader
 from harness.cluster import PATIENCE, Node, NotServed, clean_environment, run_cairn, wait_until
 from mixed_cluster import Client
-from old_client import OldClient
+from old_client import ClientSince04, OldClient
 from process.readmission_test import incarnation
 
 NEWEST = 5  # cluster version
@@ -120,9 +120,11 @@ class Story:
             assert get.code == 2 and "older release" in get.err, get
         else:
             assert get.code == 0, get
+            trust = ("--cluster-key", cluster.ok("key").text.strip())
             for kind in self.with_statements:
-                cluster.ok("prove", "verify", words[0], "--key", "proven/mixed",
-                           "--cluster-key", cluster.ok("key").text.strip(), kind=kind)
+                cluster.ok("prove", "verify", words[0], "--key", "proven/mixed", *trust, kind=kind)
+            if cluster.release.proves_changes:
+                ClientSince04(cluster, cluster.first_version).changes()
         self.say(f"{len(new)} new nodes: {get.err.strip()}")
 
     def change_all_to(self, kind):
@@ -210,12 +212,18 @@ class Story:
             assert done.code == 2, done
 
     def try_to_go_back(self, node_id, end):
-        """The old program refuses the directory, and the new one goes on with it."""
+        """The old release runs on the directory if it supports the cluster version, and otherwise
+        refuses it. Then the new release takes over again."""
         cluster, node = self.cluster, self.cluster[node_id]
         end(node)
         before = files_of(node.data)
         cluster.kinds[node_id] = "old"
         cluster.start(node_id)
+        if cluster.release.newest_version == NEWEST:
+            self.await_caught_up(node_id)
+            self.say(f"{cluster.named(node_id)} runs at cluster version {NEWEST}")
+            self.restart(node_id, "new")
+            return
         assert node.wait_exit() == 2, f"the old program ended with {node.process.returncode}"
         refusal = node.log().splitlines()[-1]
         assert "version" in refusal, refusal
@@ -390,7 +398,7 @@ class Growth(Story):
 
 
 class RoundTrip(Story):
-    """Upgrades a cluster of version 4, takes it back, upgrades it again, and raises its version."""
+    """Upgrades a cluster, takes it back, upgrades it again, and raises its version if possible."""
 
     # All values are read back ten times, so a lighter load shortens the run on a slow machine.
     loads = ((20, 0.02), (5_000, 0.1), (70_000, 0.3))
@@ -425,6 +433,8 @@ class RoundTrip(Story):
         cluster = self.cluster.form()
         receipts = [self.make_receipt("old")]
         cluster_key = cluster.ok("key").text.strip()
+        versions = self.versions()
+        assert versions == {cluster.first_version or 4}, versions
         self.begin_load("round-trip")
         self.prune_all()
         self.replace(1, 4, "old")
@@ -444,22 +454,26 @@ class RoundTrip(Story):
         self.read_at_each_node()
         self.read_back()
         self.verify(receipts, cluster_key, readers=("new", "old"))
+        if versions == {NEWEST}:
+            return
 
         cluster.start()
         steady_leader(cluster)
         earlier = self.clients
         self.begin_load("for-good")
         self.restart(3, "old")
-        refused = cluster.cairn("upgrade", "--timeout", "30", kind="new")
-        assert refused.code == 2 and self.versions() == {4}, refused
-        self.restart(3, "new")
+        if cluster.release.newest_version < NEWEST:
+            refused = cluster.cairn("upgrade", "--timeout", "30", kind="new")
+            assert refused.code == 2 and self.versions() == versions, refused
+            self.restart(3, "new")
         self.raise_version()
         self.prune_all()
         self.try_to_go_back(5, Node.kill)
         self.clients += earlier
         self.read_back()
         self.read_at_each_node()
-        self.verify(receipts, cluster_key, readers=("new",))
+        readers = ("new", "old") if cluster.release.newest_version == NEWEST else ("new",)
+        self.verify(receipts, cluster_key, readers)
 
 
 class Migration(RoundTrip):
