@@ -130,5 +130,6 @@ class Manual(ProcessTest):
 
     def test_only_the_page_on_upgrades_names_commits(self):
         naming = [path.name for path in (ROOT / "README.md", *ROOT.glob("docs/**/*.md"))
-                  if re.search("605a1b4|3b89c5c|bab981bf|62662c85", path.read_text("utf-8"))]
+                  if re.search("605a1b4|3b89c5c|bab981bf|62662c85|875e0355",
+                               path.read_text("utf-8"))]
         self.assertEqual(naming, ["upgrades.md"])
