@@ -26,8 +26,8 @@ def values(*words):
     return {name: int(value) for name, value in (line.split() for line in out.splitlines())}
 
 
-def row(what, figure, wanted=""):
-    print(f"| {what} | {figure} | {wanted} |", flush=True)
+def row(what, figure):
+    print(f"| {what} | {figure} |", flush=True)
 
 
 def run(environment, *words):
@@ -52,11 +52,11 @@ def medians(environment, *words, pause=0):
 
 def measure_sizes(workhorse):
     sizes = values(workhorse, "sizes", str(BLOCKS))
-    row(f"history of {BLOCKS:,} blocks on disk", f"{sizes['history_bytes'] / 1e6:.1f} MB", "32 MB")
+    row(f"history of {BLOCKS:,} blocks on disk", f"{sizes['history_bytes'] / 1e6:.1f} MB")
     row("path of a block, between heads",
-        f"{sizes['inclusion_hashes']}, {sizes['consistency_hashes']} hashes", "20, 21")
-    row("head signed by 3 of 5", f"{sizes['head_bytes']} B", "665 B")
-    row("receipt, 7 requests in its block", f"{sizes['receipt_bytes']} B", "3.3 kB")
+        f"{sizes['inclusion_hashes']}, {sizes['consistency_hashes']} hashes")
+    row("head signed by 3 of 5", f"{sizes['head_bytes']} B")
+    row("receipt, 7 requests in its block", f"{sizes['receipt_bytes']} B")
 
 
 def measure_changes(environment, cluster, key):
@@ -64,13 +64,13 @@ def measure_changes(environment, cluster, key):
     first = cluster.put("k", "v")["revision"] + 1
     lines = "".join(f"put log/{n} {'v' * 100}\n" for n in range(CHANGES))
     assert cluster.cairn("batch", stdin=lines.encode()).code == 0
-    for count, wanted in ((CHANGES // 10, ""), (CHANGES, "≤ 10 times the row above")):
+    for count in (CHANGES // 10, CHANGES):
         file = cluster.directory / f"{count}.proof"
         prove, _ = run(environment, "history", "log/", "--prefix", "--proof", file,
                        "--from", str(first), "--at", str(first + count - 1))
         verify, _ = run(environment, "prove", "verify", *file.parent.glob(file.name + "*"),
                         "--prefix", "log/", "--cluster-key", key)
-        row(f"{count:,} changes: prove, verify", f"{prove:.0f} ms, {verify:.0f} ms", wanted)
+        row(f"{count:,} changes: prove, verify", f"{prove:.0f} ms, {verify:.0f} ms")
 
 
 def measure_cluster(workhorse, cluster):
@@ -78,25 +78,25 @@ def measure_cluster(workhorse, cluster):
                                     XDG_STATE_HOME=cluster.directory / "state")
     receipt = cluster.directory / "receipt"
     took, _ = medians(environment, "put", "k", "v", "--receipt", str(receipt))
-    row("`put --receipt`, one client", f"{took:.0f} ms", "≤ 150 ms")
+    row("`put --receipt`, one client", f"{took:.0f} ms")
     took, _ = medians(environment, "put", "k", "v", "--receipt", str(receipt), pause=0.2)
-    row("the same after a pause of 0.2 s", f"{took:.0f} ms", "≤ 30 ms")
+    row("the same after a pause of 0.2 s", f"{took:.0f} ms")
     last = cluster.put("k", "v")["slot"]
     node = next(node for node in cluster.nodes if node != cluster.leader())
     for kind, what in (("receipts", "receipts without outcome"),
                        ("outcomes", "receipts with outcome"), ("entries", "proofs of a key")):
         made = values(workhorse, kind, str(cluster.config), str(node), str(last), "32", "5")
         assert made["failed"] == 0, made
-        row(f"{what} a second, one node", f"{made['per_second']:,}", "≥ 2,000")
+        row(f"{what} a second, one node", f"{made['per_second']:,}")
     key = cluster.cairn("key").text.strip()
     measure_changes(environment, cluster, key)
     cluster.stop()
     took, cpu = medians(clean_environment(), "prove", "verify", str(receipt), "--cluster-key", key)
-    row("`prove verify`, the whole process", f"{took:.1f} ms, {cpu:.1f} ms of a processor", "< 10 ms")
+    row("`prove verify`, the whole process", f"{took:.1f} ms, {cpu:.1f} ms of a processor")
 
 
 def main():
-    print("| | measured | wanted |\n|---|---:|---:|")
+    print("| | measured |\n|---|---:|")
     measure_sizes(sys.argv[1])
     cluster = Cluster(SIZE, prefix="cairn-proofs-")
     try:
