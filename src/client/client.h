@@ -7,7 +7,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,19 +16,9 @@
 #include "api/ops/session.h"
 #include "api/ops/watch.h"
 #include "client/link/exchange.h"
+#include "client/status_poll.h"
 
 namespace cairn::client {
-
-/// The status report of a node, or why there is none.
-struct NodeReport {
-  NodeId node = 0;
-  std::optional<api::StatusReport> report;
-  std::string reason;  ///< Why there is no report.
-  /// Not kOk: another node than the intended one answers there, or the node refuses this client.
-  Code refused = Code::kOk;
-  /// The node answers, but has no status yet: it repairs its disk, or waits to join.
-  bool is_starting = false;
-};
 
 /// What a range was, beside its entries.
 struct RangeRead {
@@ -205,11 +194,6 @@ class Client {
   OperationResult Execute(api::CallBody* call, NodeId node);
   Status Scan(const api::RangeCall& range, bool descending, NodeId node,
               const std::function<void(const api::Entry& entry)>& visit, RangeRead* read);
-  Result<api::ReplyBody> AskAt(Link& link, const api::CallBody& body, bool repeat);
-  /// `awaits_others` false: once a node has reported, only members are waited for.
-  std::vector<NodeReport> CollectStatus(const std::vector<NodeId>& ids, bool awaits_others);
-  /// Asks the members that have no report yet, and others at their second address if that may be better.
-  void CompleteStatus(std::map<NodeId, NodeReport>* reports);
 
   config::Cluster cluster_;
   Options options_;

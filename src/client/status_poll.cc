@@ -1,0 +1,153 @@
+#include "client/status_poll.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace cairn::client {
+namespace {
+
+/// How long to wait for the status of a node whose connection makes no progress.
+constexpr Micros kStatusTime = 1'000'000;
+/// The same for a node without a connection that refuses one, or that the other nodes do not hear.
+constexpr Micros kStatusConnectTime = 400'000;
+/// How long to wait for each node in turn.
+constexpr Micros kStatusSlice = 2'000;
+
+void TakeReport(const api::ClientReply& reply, const Status& sender, NodeReport* report,
+                std::map<NodeId, bool>* heard) {
+  if (!sender.ok()) {
+    report->reason = sender.message();
+    report->refused = sender.code();
+  } else if (const auto* status = std::get_if<api::StatusReport>(&reply.body)) {
+    report->report = *status;
+    for (const api::LinkStatus& link : status->links) {
+      (*heard)[link.peer] |= link.state == "up";
+    }
+  } else if (const auto* answer = std::get_if<api::Answer>(&reply.body)) {
+    report->reason = answer->message;
+    report->refused = IsLasting(RefusalOf(*answer)) ? answer->code : Code::kOk;
+    report->is_starting = answer->code == Code::kUnavailable;
+  }
+}
+
+}  // namespace
+
+std::vector<NodeReport> StatusPoll::Run(bool with_others) {
+  FollowMembers(environment_, view_, links_);
+  std::vector<NodeId> ids;
+  for (const auto& [node, link] : *links_) {
+    // The known table may be old, so the nodes of the file are always asked.
+    if (link.is_member() || view_->file->Find(node) != nullptr) {
+      ids.push_back(node);
+    }
+  }
+  std::map<NodeId, NodeReport> by_node;
+  for (NodeReport& report : Collect(ids, with_others)) {
+    const NodeId node = report.node;
+    by_node[node] = std::move(report);
+  }
+  Complete(&by_node);
+  std::vector<NodeReport> reports;
+  for (const auto& [node, link] : *links_) {
+    if (link.is_member() || (with_others && view_->file->Find(node) != nullptr)) {
+      const auto found = by_node.find(node);
+      reports.push_back(found != by_node.end() ? std::move(found->second)
+                                               : NodeReport{node, std::nullopt, "not asked yet"});
+    }
+  }
+  return reports;
+}
+
+void StatusPoll::Complete(std::map<NodeId, NodeReport>* reports) {
+  // A node is asked again if the table has another address or key for it.
+  const auto way_to = [](const Link& link) {
+    return std::pair(config::NodeText(link.address()), link.address().key);
+  };
+  std::map<NodeId, std::pair<std::string, std::optional<keys::PublicKey>>> asked_at;
+  for (const auto& [node, report] : *reports) {
+    asked_at[node] = way_to(links_->at(node));
+  }
+  FollowMembers(environment_, view_, links_);
+  std::vector<NodeId> ids;
+  std::set<NodeId> turned;
+  for (auto& [node, link] : *links_) {
+    const Member* const member = view_->members ? view_->members->table.Find(node) : nullptr;
+    if (member == nullptr) {
+      continue;
+    }
+    if (asked_at[node] != way_to(link)) {
+      ids.push_back(node);
+    } else if (const std::optional<api::StatusReport>& first = reports->at(node).report;
+               (!first || RunsElsewhere(*first, *member)) && link.TryOtherAddress()) {
+      ids.push_back(node);
+      turned.insert(node);
+    }
+  }
+  for (NodeReport& report : Collect(ids, true)) {
+    const NodeId node = report.node;
+    if (report.report || !turned.contains(node)) {
+      (*reports)[node] = std::move(report);
+    } else {
+      links_->at(node).TryOtherAddress();
+    }
+  }
+  FollowMembers(environment_, view_, links_);
+}
+
+std::vector<NodeReport> StatusPoll::Collect(const std::vector<NodeId>& ids, bool awaits_others) {
+  std::vector<NodeReport> reports;
+  reports.reserve(ids.size());
+  for (const NodeId node : ids) {
+    reports.push_back({node, std::nullopt, "no answer"});
+  }
+  const Micros deadline = environment_->now() + timeout_;
+  Micros began = environment_->now();
+  std::map<NodeId, std::uint64_t> sent;
+  std::set<NodeId> answered;
+  std::map<NodeId, bool> heard;  // by any node that has answered
+  bool has_report = false;
+  // A long timeout allows for a long round trip, up to the silence that ends a connection.
+  const Micros step_timeout = std::clamp(timeout_ / 5, kStatusTime, 3 * kStatusTime);
+  for (bool worth_waiting = true; worth_waiting && environment_->now() < deadline;) {
+    worth_waiting = false;
+    for (NodeReport& report : reports) {
+      Link& link = links_->at(report.node);
+      if (answered.count(report.node) > 0) {
+        continue;
+      }
+      if (sent.count(report.node) == 0) {
+        if (const Result<std::uint64_t> id = link.Send(api::StatusCall{}); id.ok()) {
+          sent[report.node] = id.value();
+        }
+      }
+      // A slow name server delays all nodes alike, so its time does not count until one has answered.
+      if (!has_report && link.IsResolving()) {
+        began = environment_->now();
+      }
+      const std::optional<api::ClientReply> reply =
+          link.Receive(std::min(deadline, environment_->now() + kStatusSlice));
+      const auto id = sent.find(report.node);
+      if (reply && id != sent.end() && (id->second == reply->id || reply->id == 0)) {
+        TakeReport(*reply, link.CheckSender(*reply), &report, &heard);
+        answered.insert(report.node);
+        has_report = has_report || report.report.has_value();
+      } else if (awaits_others || !has_report || !view_->members ||
+                 view_->members->table.Find(report.node) != nullptr) {
+        const std::optional<Micros> progress_at = link.ProgressAt();
+        const bool likely = !has_report || heard[report.node];
+        const bool may_run = link.Connected() || progress_at > Micros{0} || (progress_at && likely);
+        const Micros retry_at = link.RetryAt(began, likely ? step_timeout : kStatusTime);
+        worth_waiting |= environment_->now() < (may_run ? retry_at : began + kStatusConnectTime);
+      }
+    }
+  }
+  for (NodeReport& report : reports) {
+    if (!answered.contains(report.node) && links_->at(report.node).IsResolving()) {
+      report.reason = "no answer: its host name is not resolved yet";
+    }
+  }
+  return reports;
+}
+
+}  // namespace cairn::client
