@@ -41,7 +41,16 @@ struct Answer {
   Revision revision = 0;
   /// Unless it is kNone, the answer is final: another node or another try at once gets the same.
   ChangeRefusal refusal = ChangeRefusal::kNone;
+  Reason reason = Reason::kNone;
+
+  [[nodiscard]] Status status() const { return {code, message, reason}; }
 };
+
+/// Returns an answer with the code, message and reason of the status.
+[[nodiscard]] inline Answer AnswerOf(const Status& status) {
+  return {
+      .code = status.code(), .message = status.message(), .value = {}, .reason = status.reason()};
+}
 
 /// The outcome of a request, as words for a person; empty for kOk. `code` comes from the state.
 [[nodiscard]] std::string DescribeOutcome(Code code);

@@ -78,7 +78,7 @@ OperationResult Client::Drive(ops::Op& op, const std::function<bool()>& output, 
           op.Take(std::exchange(last.range, {}));
         } else {
           op.Take(api::Answer{last.code, last.message, last.slot, std::exchange(last.value, {}),
-                              last.leader, last.revision});
+                              last.leader, last.revision, api::ChangeRefusal::kNone, last.reason});
         }
         break;
       case ops::Step::Kind::kWait:
@@ -95,6 +95,7 @@ OperationResult Client::Drive(ops::Op& op, const std::function<bool()>& output, 
       case ops::Step::Kind::kEnd:
         last.code = op.status().code();
         last.message = op.status().message();
+        last.reason = op.status().reason();
         return last;
     }
   }
@@ -384,7 +385,7 @@ OperationResult Client::Manage(const api::ManageCall& call) {
   OperationResult result = exchange.RunCall("command", call);
   // An upgrade can't be undone, and a leader that has not refused it may have proposed it.
   if (call.kind == api::ManageCall::Kind::kUpgrade && result.code == Code::kUnavailable &&
-      view_.leader != 0 && result.message.find("nothing was changed") == std::string::npos) {
+      view_.leader != 0 && result.reason != Reason::kUpgradeRefused) {
     result.code = Code::kUnknownOutcome;
     result.message = "the upgrade is not confirmed, but may still be applied: " + result.message;
   }

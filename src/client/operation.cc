@@ -76,11 +76,11 @@ OperationResult Failed(Code code, std::string message) {
   return result;
 }
 
-OperationResult ResultOf(const Status& status) { return Failed(status.code(), status.message()); }
+OperationResult ResultOf(const Status& status) { return ResultOf(api::AnswerOf(status)); }
 
 OperationResult ResultOf(const api::Answer& answer) {
-  return {answer.code, answer.message,  answer.slot, answer.value,  answer.leader,
-          0,           answer.revision, {},          answer.refusal};
+  return {answer.code, answer.message,  answer.slot, answer.value,   answer.leader,
+          0,           answer.revision, {},          answer.refusal, answer.reason};
 }
 
 std::optional<OperationResult> Unsent(const Status& status) {

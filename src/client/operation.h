@@ -40,6 +40,7 @@ struct OperationResult {
   Revision revision = 0;      ///< The store's, right after a write or when a read was made.
   api::RangePart range = {};  ///< Ranges only.
   api::ChangeRefusal refusal = api::ChangeRefusal::kNone;  ///< As in api::Answer.
+  Reason reason = Reason::kNone;
 
   [[nodiscard]] bool ok() const { return code == Code::kOk; }
 };

@@ -39,7 +39,8 @@ ProofClient::ProofClient(Client* client, chain::Trusted trusted, bool no_outcome
 
 Result<HeadMemory::Met> ProofClient::Ask(const api::CallBody& call, int depth) {
   const OperationResult result = client_->Prove(call);
-  return result.ok() ? Check(result.value, depth) : Status(result.code, result.message);
+  return result.ok() ? Check(result.value, depth)
+                     : Status(result.code, result.message, result.reason);
 }
 
 Result<HeadMemory::Met> ProofClient::Check(const std::string& file, int depth) {

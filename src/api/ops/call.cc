@@ -47,7 +47,7 @@ void Call::Take(api::ReplyBody reply) {
   if (failed && !api::Transmissions(false).Settles(*answer)) {
     phase_ = Phase::kRefused;
   } else {
-    End(answer == nullptr ? Status() : Status(answer->code, answer->message));
+    End(answer == nullptr ? Status() : answer->status());
   }
 }
 
@@ -62,7 +62,7 @@ void Call::GiveUp() {
   }
   auto& answer = std::get<api::Answer>(reply_);
   answer.code = Code::kUnavailable;
-  End({answer.code, answer.message});
+  End(answer.status());
 }
 
 }  // namespace cairn::ops

@@ -57,7 +57,7 @@ void Compound::Fail(const Status& failure) {
   // All other codes promise that nothing was applied.
   const bool misleads =
       applied() && failure.code() != Code::kIntegrity && failure.code() != Code::kOther;
-  End(misleads ? Status::Unknown(failure.message()) : failure);
+  End(misleads ? Status(Code::kUnknownOutcome, failure.message(), failure.reason()) : failure);
 }
 
 void Compound::Reset() {

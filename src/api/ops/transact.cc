@@ -108,7 +108,7 @@ void Transact::Send() {
     valid = api::CheckOperation(request.op, {}, request.value);
   }
   if (!valid.ok()) {
-    answer_ = {valid.code(), valid.message(), 0, {}};
+    answer_ = api::AnswerOf(valid);
     return End(valid);
   }
   if (stale_read_.has_value()) {
@@ -129,7 +129,7 @@ void Transact::TakeAnswer() {
   write_.reset();
   read_.reset();
   if (answer_.code != Code::kOk && answer_.code != Code::kConditionFailed) {
-    return End({answer_.code, answer_.message});
+    return End(answer_.status());
   }
   applied_ = true;
   Result<api::TxnResult> result = api::DecodeResult(std::exchange(answer_.value, {}));

@@ -92,8 +92,7 @@ Step Write::Prepare(Micros now) {
     fence_.reset();
     const bool is_unknown = fenced.code == Code::kUnknownOutcome;
     if (fenced.code != Code::kOk && !(is_unknown && fenced.slot > 0)) {
-      return Refuse(is_unknown ? Status::Unavailable(kNoAnswer)
-                               : Status(fenced.code, fenced.message));
+      return Refuse(is_unknown ? Status::Unavailable(kNoAnswer) : fenced.status());
     }
   }
   (void)session_->Freshen(now);
@@ -123,7 +122,7 @@ Step Write::Prepare(Micros now) {
 }
 
 Step Write::Refuse(const Status& why) {
-  answer_ = {why.code(), why.message(), 0, {}};
+  answer_ = api::AnswerOf(why);
   Finish();
   return {};
 }
@@ -171,7 +170,7 @@ void Write::Finish() {
   if (request().client != 0) {
     session_->End(request(), answer_, now_);
   }
-  End({answer_.code, answer_.message});
+  End(answer_.status());
 }
 
 }  // namespace cairn::ops

@@ -30,6 +30,17 @@ enum class Code : std::uint8_t {
   kLast = kFutureRevision,
 };
 
+/// Refines a Code where a caller must distinguish failures, so that no caller has to read the message.
+/// The numbers are part of the protocol. A newer node may send a value that is not listed here.
+enum class Reason : std::uint8_t {
+  kNone = 0,
+  kUpgradeRefused = 1,  ///< kUnavailable: the leader has refused an upgrade, and proposed nothing.
+  kNeedsVersion = 2,    ///< kUsage: the request needs a higher cluster version.
+  kNeedsArchive =
+      3,  ///< kCompacted: the block is pruned, but an archive can supply it for a receipt.
+  kWriteTimedOut = 4,  ///< The client has given up on a write. Nodes do not send this value.
+};
+
 /// "ok", "other", "usage", "not_found", "condition_failed", "unavailable", "unknown_outcome",
 /// "integrity", "denied", "full", "too_large", "no_lease", "compacted", "future_revision".
 [[nodiscard]] std::string_view CodeName(Code code);
@@ -41,7 +52,8 @@ enum class Code : std::uint8_t {
 class [[nodiscard]] Status {
  public:
   Status() = default;
-  Status(Code code, std::string message) : code_(code), message_(std::move(message)) {}
+  Status(Code code, std::string message, Reason reason = Reason::kNone)
+      : code_(code), reason_(reason), message_(std::move(message)) {}
 
   static Status Ok() { return {}; }
   static Status Other(std::string message) { return {Code::kOther, std::move(message)}; }
@@ -57,11 +69,13 @@ class [[nodiscard]] Status {
 
   [[nodiscard]] bool ok() const { return code_ == Code::kOk; }
   [[nodiscard]] Code code() const { return code_; }
+  [[nodiscard]] Reason reason() const { return reason_; }
   /// A sentence for a person; empty when ok.
   [[nodiscard]] const std::string& message() const { return message_; }
 
  private:
   Code code_ = Code::kOk;
+  Reason reason_ = Reason::kNone;
   std::string message_;
 };
 

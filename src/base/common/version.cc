@@ -74,8 +74,10 @@ ClusterVersion VersionNeeded(const Block& block) {
 }
 
 Status NeedsVersion(std::string_view what, ClusterVersion version) {
-  return Status::Usage(std::string(what) + " needs cluster version " + std::to_string(version) +
-                       ". Run a release that supports it on every node, then: cairn upgrade");
+  return Status(Code::kUsage,
+                std::string(what) + " needs cluster version " + std::to_string(version) +
+                    ". Run a release that supports it on every node, then: cairn upgrade",
+                Reason::kNeedsVersion);
 }
 
 }  // namespace cairn

@@ -9,6 +9,7 @@
 
 #include "api/json/entry_json.h"
 #include "api/json/transaction_json.h"
+#include "api/operation.h"
 #include "api/ops/delete_range.h"
 #include "api/transaction_format.h"
 #include "base/common/limits.h"
@@ -127,11 +128,11 @@ int ExitCodeOfTxn(const Invocation& verb, const api::Transaction& transaction, c
 }
 
 /// The client names the request, which is a transaction. The user has typed `op`.
-void NameTheVerb(const std::string& op, std::string* message) {
-  for (const std::string_view start : {"txn was not applied", "the outcome of this txn"}) {
-    if (message->starts_with(start)) {
-      message->replace(start.find("txn"), 3, op);
-    }
+void NameTheVerb(const std::string& op, client::OperationResult* result) {
+  const std::string name = api::NameOf(Op::kTxn);
+  const std::size_t at = result->message.find(name);
+  if (result->reason == Reason::kWriteTimedOut && at != std::string::npos) {
+    result->message.replace(at, name.size(), op);
   }
 }
 
@@ -139,7 +140,7 @@ void NameTheVerb(const std::string& op, std::string* message) {
 int SayChange(const Invocation& verb, const std::string& op, const std::string& key, bool is_delete,
               Done done, api::LeaseId lease = 0) {
   client::OperationResult& result = done.result;
-  NameTheVerb(op, &result.message);
+  NameTheVerb(op, &result);
   const api::TxnPart part =
       done.returned.parts.empty() ? api::TxnPart{} : std::move(done.returned.parts.front());
   if (result.ok() && is_delete && part.count == 0 && !done.lost) {

@@ -150,7 +150,7 @@ int RunReceipt(const Invocation& verb, const Words& words, const chain::Trusted&
   if (met.status().code() == Code::kCompacted && !words.archive.empty()) {
     met = ReceiptFromArchive(verb.client, &proofs, words.archive, wanted);
   }
-  if (words.at && met.status().message().find("--archive") != std::string::npos) {
+  if (words.at && met.status().reason() == Reason::kNeedsArchive) {
     met = Status(
         met.status().code(),
         met.status().message() + ". With --archive, name SLOT:INDEX instead of --of and --at");

@@ -67,7 +67,7 @@ api::Answer RefusalAnswer(net::ConnectionWatch::Refusal refusal, const std::stri
 /// Stands for a reply whose call is not known.
 api::ClientReply StandInFor(const Status& failure) {
   api::ClientReply reply;
-  reply.body = api::Answer{failure.code(), failure.message(), 0, {}, 0};
+  reply.body = api::AnswerOf(failure);
   return reply;
 }
 

@@ -241,6 +241,7 @@ void Exchange::TakeAnswer(NodeId node, std::size_t index, const api::Answer& ans
     item.reason = answer.message;
   } else if (!answer.message.empty()) {
     item.reason = "node " + std::to_string(node) + " says: " + answer.message;
+    item.reason_code = answer.reason;
   }
 }
 
@@ -267,8 +268,11 @@ OperationResult Exchange::GiveUp(const Item& item, const std::string& name,
   if (const Status* hopeless = route_.Hopeless(); hopeless != nullptr && !item.sent().Doubtful()) {
     return ResultOf(*hopeless);
   }
-  return TimedOut(item.sent(), item.is_write, name,
-                  (item.reason.empty() ? "" : item.reason + "; ") + route_.Refusals() + why);
+  OperationResult result =
+      TimedOut(item.sent(), item.is_write, name,
+               (item.reason.empty() ? "" : item.reason + "; ") + route_.Refusals() + why);
+  result.reason = item.is_write ? result.reason : item.reason_code;
+  return result;
 }
 
 bool Exchange::TooLateToSend(const Item& item) const {

@@ -54,7 +54,8 @@ class Exchange {
     std::unique_ptr<ops::Write> write{};   // in a batch, from its numbering until it is settled
     api::Transmissions tracker{is_write};  // used if `write` is null
     bool settled = false;
-    std::string reason{};  // the last one that a node gave for a refusal
+    std::string reason{};                // the last one that a node gave for a refusal
+    Reason reason_code = Reason::kNone;  // of that refusal; single calls only
     OperationResult result{};
     std::optional<api::RangeCall> read_only{};  // a transaction that is sent as a read
 

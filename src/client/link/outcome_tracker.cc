@@ -6,11 +6,14 @@ namespace cairn::client {
 
 OperationResult TimedOut(const api::Transmissions& sent, bool write, const std::string& verb,
                          const std::string& why) {
-  return Failed(sent.Unsettled(),
-                sent.Doubtful() ? "the outcome of this " + verb + " is unknown: " + why +
-                                      "; it may still be applied, so read the key before you retry"
-                                : verb + (write ? " was not applied: " : " failed: ") + why +
-                                      "; `cairn status` shows the nodes");
+  OperationResult result =
+      Failed(sent.Unsettled(),
+             sent.Doubtful() ? "the outcome of this " + verb + " is unknown: " + why +
+                                   "; it may still be applied, so read the key before you retry"
+                             : verb + (write ? " was not applied: " : " failed: ") + why +
+                                   "; `cairn status` shows the nodes");
+  result.reason = write ? Reason::kWriteTimedOut : Reason::kNone;
+  return result;
 }
 
 namespace {
@@ -65,7 +68,7 @@ Status CheckWelcome(const config::NodeAddress& asked, const api::Welcome& welcom
 
 Status RefusalOf(const api::Answer& answer) {
   return answer.code == Code::kOk ? Status::Other("the node gave an empty answer")
-                                  : Status(answer.code, answer.message);
+                                  : answer.status();
 }
 
 bool IsLasting(const Status& refusal) {

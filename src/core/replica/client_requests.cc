@@ -22,7 +22,7 @@ constexpr std::size_t kEndLoad = 4096;
 // Each turn looks at all open calls of admins.
 constexpr std::size_t kMostOfAdmins = 64;
 
-api::Answer AnswerOf(const Status& status) { return {status.code(), status.message(), 0, {}, 0}; }
+using api::AnswerOf;
 
 }  // namespace
 

@@ -16,9 +16,7 @@ std::string NodeNamed(NodeId node) { return "node " + std::to_string(node); }
 }  // namespace
 
 std::optional<api::Answer> Handover::Pursue(NodeId node, Micros since) {
-  const auto refuse = [](const Status& why) {
-    return api::Answer{why.code(), why.message(), 0, {}, 0};
-  };
+  const auto refuse = [](const Status& why) { return api::AnswerOf(why); };
   const std::string name = NodeNamed(node);
   if (core_.members().Find(node) == nullptr) {
     return refuse(Status::Usage("the cluster has no " + name + "; `cairn status` shows the nodes"));

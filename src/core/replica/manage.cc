@@ -45,7 +45,7 @@ std::optional<api::Answer> Replica::PursueUpgrade(const Reads::Pending& call) {
   const Status allowed = disks_.MayUseReserve() ? CheckUpgrade(core_, *call.manage)
                                                 : Status::Full(api::Describe(Assess().full));
   if (!allowed.ok()) {
-    return api::Answer{allowed.code(), allowed.message(), 0, {}, 0};
+    return api::AnswerOf(allowed);
   }
   core_.acceptor.Extend(Seal(UpgradingRequests(core_, version, call.author)));
   AskAll();
@@ -56,18 +56,15 @@ std::optional<api::Answer> Replica::PursueRetention(const Reads::Pending& call) 
   const api::ManageCall& wanted = *call.manage;
   const bool prunes = wanted.kind == api::ManageCall::Kind::kPrune;
   const kv::Retention& retention = core_.machine->retention();
-  const auto refusal = [](const Status& why) {
-    return api::Answer{why.code(), why.message(), 0, {}, 0};
-  };
   if (!NextBlockHas(core_, kThirdVersion)) {
-    return refusal(NeedsVersion(prunes ? "pruning" : "a retention policy", kThirdVersion));
+    return api::AnswerOf(NeedsVersion(prunes ? "pruning" : "a retention policy", kThirdVersion));
   }
   if (const Status valid = CheckPolicy(wanted.policy); !valid.ok()) {
-    return refusal(valid);
+    return api::AnswerOf(valid);
   }
   if (prunes && wanted.slot > core_.log().decided()) {
-    return refusal(Status::Usage("slot " + std::to_string(wanted.slot) +
-                                 " is not decided yet; nothing was pruned"));
+    return api::AnswerOf(Status::Usage("slot " + std::to_string(wanted.slot) +
+                                       " is not decided yet; nothing was pruned"));
   }
   if (prunes && retention.agreed.slot > wanted.slot) {
     return api::Answer{
@@ -89,7 +86,7 @@ std::optional<api::Answer> Replica::PursueRetention(const Reads::Pending& call) 
     // A leader whose disk alone is full steps down, and the call goes to the next one.
     return disks_.MajorityHasReserve()
                ? std::nullopt
-               : std::optional(refusal(Status::Full(api::Describe(Assess().full))));
+               : std::optional(api::AnswerOf(Status::Full(api::Describe(Assess().full))));
   }
   ExtendForCluster(prunes ? CheckpointRequest({.ordered = true}, call.author)
                           : RetainRequest(wanted.policy, call.author));
@@ -108,9 +105,7 @@ std::optional<api::Answer> Replica::PursueMembers(const Reads::Pending& call) {
   }
   if (!disks_.MayUseReserve()) {
     const Status full = Status::Full(api::Describe(Assess().full));
-    return disks_.MajorityHasReserve()
-               ? std::nullopt
-               : std::optional(api::Answer{full.code(), full.message(), 0, {}, 0});
+    return disks_.MajorityHasReserve() ? std::nullopt : std::optional(api::AnswerOf(full));
   }
   ExtendForCluster(*std::move(step.record));
   return std::nullopt;

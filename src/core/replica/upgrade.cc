@@ -129,9 +129,11 @@ Status CheckUpgrade(const Core& core, const api::ManageCall& call) {
                            ": restart it with the new release first; nothing was changed");
     }
     if (speaks == 0 && (call.without >> node & 1U) == 0) {
-      absent = Status::Unavailable(
-          "node " + id + " is not connected to the leader, so its release is unknown: " +
-          "start it, or leave it out with --without " + id + "; nothing was changed");
+      absent =
+          Status(Code::kUnavailable,
+                 "node " + id + " is not connected to the leader, so its release is unknown: " +
+                     "start it, or leave it out with --without " + id + "; nothing was changed",
+                 Reason::kUpgradeRefused);
     }
   }
   return absent;

@@ -14,6 +14,7 @@
 #include "base/common/coding.h"
 #include "base/common/limits.h"
 #include "core/chain/block_format.h"
+#include "net/codec/legacy_texts.h"
 
 namespace cairn::net {
 namespace {
@@ -248,6 +249,9 @@ void Fill(const api::Answer& from, wire::Answer* to) {
   to->set_leader(from.leader);
   to->set_revision(from.revision);
   to->set_refusal(static_cast<std::uint32_t>(from.refusal));
+  if (!from.message.empty()) {
+    to->set_reason(static_cast<std::uint32_t>(from.reason));
+  }
 }
 
 std::string ToBytes(const Hash& hash) { return {hash.bytes.begin(), hash.bytes.end()}; }
@@ -436,6 +440,12 @@ api::Answer CheckedAnswer(wire::Answer* from, FieldCheck& check) {
   }
   if (check.ok()) {
     answer.code = static_cast<Code>(code);
+    // An unknown reason is kept, so that a follower forwards it.
+    if (!from->has_reason()) {
+      answer.reason = LegacyReasonOf(answer.code, answer.message);
+    } else if (from->reason() <= std::numeric_limits<std::uint8_t>::max()) {
+      answer.reason = static_cast<Reason>(from->reason());
+    }
     if (!from->value().empty()) {
       answer.value = std::move(*from->mutable_value());
     }

@@ -421,7 +421,7 @@ void Bridge::Pay(const std::function<std::size_t(InboundCall&)>& serve,
     const Status allowed =
         call.caller == before ? Status::Ok() : api::CheckPermission(*call.caller, call.body);
     if (!allowed.ok()) {
-      Return(call.address, api::Answer{allowed.code(), allowed.message(), 0, {}});
+      Return(call.address, api::AnswerOf(allowed));
     } else if (!has_waited && NeedsRoom(call) && (crowded() || !node_.parked.empty())) {
       node_.parked.push_back(std::move(call));
     } else {

@@ -263,8 +263,7 @@ void Proofs::ReplyWith(const Waiting& waiting, const Result<chain::Proof>& proof
   if (file.ok()) {
     door_->Reply(waiting.from, api::ProofFile{std::move(file).value()});
   } else {
-    door_->Reply(waiting.from,
-                 api::Answer{file.status().code(), file.status().message(), 0, {}, 0});
+    door_->Reply(waiting.from, api::AnswerOf(file.status()));
   }
 }
 
@@ -370,7 +369,8 @@ Result<chain::Proof> Proofs::Prove(const api::ReceiptCall& call, Waiting& waitin
                       (has_hash ? " is pruned, so it gets no new receipt without --archive DIR; "
                                   "`cairn receipt refresh FILE` renews one that was made before"
                                 : " is pruned with its hash, so it gets no new receipt; one that "
-                                  "was made before still verifies"));
+                                  "was made before still verifies"),
+                  has_hash ? Reason::kNeedsArchive : Reason::kNone);
   }
   if (!archive.ok() || !block.ok()) {
     return archive.ok() ? Status::Unavailable(block.status().message()) : archive.status();

@@ -66,6 +66,7 @@ class RandomMessages {
     answer.value = Bytes(50);
     answer.leader = Node();
     answer.refusal = api::ChangeRefusal::kLast;
+    answer.reason = answer.message.empty() ? Reason::kNone : Reason::kNeedsVersion;
     return answer;
   }
   /// A chain of blocks, as in adopted logs and in catch-up.
@@ -372,7 +373,7 @@ inline std::vector<std::string> Fields(const std::vector<BlockPtr>& blocks) {
   return encoded;
 }
 inline auto Fields(const api::Answer& m) {
-  return std::tie(m.code, m.message, m.slot, m.value, m.leader, m.revision, m.refusal);
+  return std::tie(m.code, m.message, m.slot, m.value, m.leader, m.revision, m.refusal, m.reason);
 }
 inline auto Fields(const paxos::Heartbeat& m) {
   return std::tie(m.promised, m.leading, m.satisfied, m.heard, m.accepted, m.tip, m.decided, m.full,

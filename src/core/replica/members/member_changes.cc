@@ -46,7 +46,7 @@ MemberChanges::Step MemberChanges::Pursue(const api::ManageCall& call, const Aut
   }
   if (LacksTable(core_, kFourthVersion)) {
     const Status why = NeedsVersion("a change of the members", kFourthVersion);
-    return {.answer = api::Answer{why.code(), why.message(), 0, {}, 0}};
+    return {.answer = api::AnswerOf(why)};
   }
   if (!MaySealTable()) {
     return {};

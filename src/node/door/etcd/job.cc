@@ -184,8 +184,8 @@ void Job::TakeEnd() {
   // An op refuses its own arguments only for their size, because the procedures have checked the rest.
   // The refusal of a cluster whose version is too low keeps its words, which name the remedy.
   const Status& status = source_->status();
-  const bool is_too_large = status.code() == Code::kUsage &&
-                            status.message().find("needs cluster version") == std::string::npos;
+  const bool is_too_large =
+      status.code() == Code::kUsage && status.reason() != Reason::kNeedsVersion;
   if (Refusal refusal = is_too_large ? TooLarge() : RefusalOf(status); !refusal.ok()) {
     return channel_->End(refusal);
   }

@@ -91,7 +91,7 @@ TEST_F(ExchangeTest, AnUpgradeThatALeaderMayHaveProposedHasAnUnknownOutcome) {
   fake_.nodes[1].welcome.leader = 1;
   EXPECT_EQ(client_.Manage(upgrade).code, Code::kUnknownOutcome);
   fake_.SetAnswers([](const api::CallBody&) {
-    return FakeCluster::Failed(Code::kUnavailable, "node 3 is down; nothing was changed");
+    return api::AnswerOf({Code::kUnavailable, "node 3 is down", Reason::kUpgradeRefused});
   });
   EXPECT_EQ(client_.Manage(upgrade).code, Code::kUnavailable);
 }

@@ -113,6 +113,9 @@ TEST_F(GateTest, ASilentNodeStopsAnUpgradeUnlessItIsLeftOut) {
   ASSERT_EQ(node_.answers.size(), 1U);
   EXPECT_EQ(node_.answers[0].answer.code, Code::kUnavailable);
   EXPECT_TRUE(Says(node_.answers[0], "--without 3"));
+  EXPECT_EQ(node_.answers[0].answer.reason, Reason::kUpgradeRefused);
+  EXPECT_TRUE(node_.answers[0].answer.message.ends_with("; nothing was changed"))
+      << "clients of 0.4 and 0.5 match it";
   EXPECT_EQ(node_.Tip(), 1U);
   Upgrade(1U << 3);
   EXPECT_EQ(node_.Tip(), 2U);
@@ -125,6 +128,7 @@ TEST_F(GateTest, ALargeValueReachesABlockOnlyBehindTheGate) {
   ASSERT_EQ(node_.answers.size(), 1U);
   EXPECT_EQ(node_.answers[0].answer.code, Code::kUsage);
   EXPECT_TRUE(Says(node_.answers[0], "needs cluster version 2"));
+  EXPECT_EQ(node_.answers[0].answer.reason, Reason::kNeedsVersion);
   EXPECT_EQ(node_.Tip(), 1U);
   Upgrade();
   node_->Submit(2, LargePut(2));
@@ -141,6 +145,7 @@ TEST_F(GateTest, AnOlderLeaderGetsNoLargeValue) {
   EXPECT_TRUE(node_.Said<ForwardWrite>().empty());
   ASSERT_EQ(node_.answers.size(), 1U);
   EXPECT_TRUE(Says(node_.answers[0], "needs cluster version 2"));
+  EXPECT_EQ(node_.answers[0].answer.reason, Reason::kNeedsVersion);
 }
 
 TEST_F(GateTest, OutcomesFollowTheVersionAtTheirPlace) {
