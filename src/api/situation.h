@@ -69,7 +69,7 @@ struct LostProofs {
   friend bool operator==(const LostProofs&, const LostProofs&) = default;
 };
 
-/// The sentence begins so, which is how programs find it among the notes of a status.
+/// The beginning of the note about lost proofs. Clients of 0.3 to 0.5 match it.
 inline constexpr std::string_view kNoProofs = "NO PROOFS: ";
 
 [[nodiscard]] std::string Describe(const LostProofs& lost);

@@ -2,8 +2,10 @@
 // What a node tells people about itself: status, printQueue.
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/common/ballot.h"
@@ -118,6 +120,27 @@ struct DiskUse {
   friend bool operator==(const DiskUse&, const DiskUse&) = default;
 };
 
+/// The notes of a status on which clients act. The numbers are part of the protocol.
+enum class NoteCode : std::uint8_t {
+  // Injected faults.
+  kDelay = 1,
+  kHoldAccepted = 2,
+  kHoldPromise = 3,
+  kHoldDecided = 4,
+  kPause = 5,
+  kCrashBefore = 6,
+  kCrashAfter = 7,
+  kSlowDisk = 8,
+  kFullDisk = 9,
+  // Other conditions.
+  kNoProofs = 10,
+  kErasing = 11,  ///< Pruned values are being erased. The list of files changes with the progress.
+  kLeftovers = 12,  ///< Some files may keep pruned values.
+};
+
+/// The value is the text of the note, except for kErasing and kLeftovers, where it is the list of files.
+using CodedNotes = std::map<NoteCode, std::string>;
+
 inline constexpr std::size_t kMaxDifferences = 32;
 
 struct StatusReport {
@@ -147,5 +170,12 @@ struct StatusReport {
   /// Where its cluster file differs from the table, a sentence each; kMaxDifferences at most.
   std::vector<std::string> differences = {};
   Hash clients = {};  ///< The digest of the clients that the node admits; zeros: not reported.
+  CodedNotes coded_notes = {};  ///< Each of these also appears in `notes`.
+
+  /// Adds `text` to the coded notes, and `prefix` + `text` to the notes.
+  void AddNote(NoteCode code, const std::string& text, std::string_view prefix = {}) {
+    notes.push_back(std::string(prefix) + text);
+    coded_notes[code] = text;
+  }
 };
 }  // namespace cairn::api

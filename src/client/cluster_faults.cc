@@ -14,15 +14,17 @@ namespace {
 
 using FaultKind = api::FaultCall::Kind;
 
-/// How the note of each fault ends in a status report (node/faults/stops.cc), and the call that ends the fault.
-/// Crashes come first, because the other calls may cause a commit.
-constexpr std::pair<const char*, FaultKind> kFaultEndings[] = {
-    {"(crash off ends it)", FaultKind::kCrashNever},
-    {"(slowDisk 0 ends it)", FaultKind::kSlowDisk},
-    {"(fullDisk off ends it)", FaultKind::kFreeDisk},
-    {"(delay 0 ends it)", FaultKind::kDelay},
-    {"(release ends it)", FaultKind::kRelease},
-    {"(resume ends it)", FaultKind::kResume}};
+/// The call that ends each fault. Crashes come first, because the other calls may cause a commit.
+constexpr std::pair<api::NoteCode, FaultKind> kFaultEndings[] = {
+    {api::NoteCode::kCrashBefore, FaultKind::kCrashNever},
+    {api::NoteCode::kCrashAfter, FaultKind::kCrashNever},
+    {api::NoteCode::kSlowDisk, FaultKind::kSlowDisk},
+    {api::NoteCode::kFullDisk, FaultKind::kFreeDisk},
+    {api::NoteCode::kDelay, FaultKind::kDelay},
+    {api::NoteCode::kHoldAccepted, FaultKind::kRelease},
+    {api::NoteCode::kHoldPromise, FaultKind::kRelease},
+    {api::NoteCode::kHoldDecided, FaultKind::kRelease},
+    {api::NoteCode::kPause, FaultKind::kResume}};
 
 /// Sends faults to the members that run. A failure at one node does not keep the others from their calls.
 struct FaultSender {
@@ -111,12 +113,11 @@ Result<std::string> Heal(Client& client) {
   }
   const std::map<NodeId, api::StatusReport> before = sender.running;
   std::string report;
-  for (const auto& ending : kFaultEndings) {
+  std::set<std::pair<NodeId, FaultKind>> ended;
+  for (const auto& [fault, ending] : kFaultEndings) {
     for (const auto& [node, status] : before) {
-      if (std::ranges::any_of(status.notes, [&](const std::string& note) {
-            return note.ends_with(ending.first);
-          })) {
-        report += sender.Send(node, {ending.second}) + "\n";
+      if (status.coded_notes.contains(fault) && ended.emplace(node, ending).second) {
+        report += sender.Send(node, {ending}) + "\n";
       }
     }
   }

@@ -1,11 +1,8 @@
 #include "client/erasure.h"
 
-#include <algorithm>
 #include <map>
-#include <string_view>
 #include <utility>
 
-#include "api/erasure.h"
 #include "base/text/text.h"
 
 namespace cairn::client {
@@ -16,11 +13,10 @@ constexpr Micros kErasureStallTimeout = 60 * kSecond;
 /// A node that misses this many status calls in a row counts as down.
 constexpr int kMissedErasurePolls = 3;
 
-/// Returns the rest of the note that has this beginning, or an empty string.
-std::string NoteAfter(const api::StatusReport& report, std::string_view beginning) {
-  const auto note = std::ranges::find_if(
-      report.notes, [beginning](const std::string& each) { return each.starts_with(beginning); });
-  return note == report.notes.end() ? std::string() : note->substr(beginning.size());
+/// Returns the files of the note with this code, or an empty string.
+std::string FilesOfNote(const api::StatusReport& report, api::NoteCode code) {
+  const auto note = report.coded_notes.find(code);
+  return note == report.coded_notes.end() ? std::string() : note->second;
 }
 
 /// What AwaitErasure knows of one node.
@@ -40,12 +36,12 @@ struct NodeErasure {
       }
       return;
     }
-    if (std::string files = NoteAfter(*node.report, api::kErasingNote); files != erasing) {
+    if (std::string files = FilesOfNote(*node.report, api::NoteCode::kErasing); files != erasing) {
       erasing = std::move(files);
       changed_at = now;
     }
     is_awaited = !erasing.empty() && now - changed_at < kErasureStallTimeout;
-    leftovers = {NoteAfter(*node.report, api::kLeftoverNote)};
+    leftovers = {FilesOfNote(*node.report, api::NoteCode::kLeftovers)};
     if (!erasing.empty()) {
       leftovers.push_back(erasing + ": it is still erasing them, as `cairn status` shows");
     }

@@ -159,19 +159,19 @@ void HeadSigner::SayWhoIsTheCluster() {
   }
 }
 
-void HeadSigner::ListNotes(std::vector<std::string>* notes) const {
+void HeadSigner::ListNotes(api::StatusReport* report) const {
   const replica::Heads& heads = replica_->heads();
   for (const auto& [node, words] : heads.forks()) {
-    notes->push_back("THE HISTORY FORKS: " + words);
+    report->notes.push_back("THE HISTORY FORKS: " + words);
   }
   for (const auto& [node, mismatch] : replica_->statements().mismatches()) {
-    notes->push_back("THE STATES DIFFER: " + mismatch.message);
+    report->notes.push_back("THE STATES DIFFER: " + mismatch.message);
   }
   if (heads.lost()) {
-    notes->push_back(api::Describe(*heads.lost()));
+    report->AddNote(api::NoteCode::kNoProofs, api::Describe(*heads.lost()));
   }
   if (heads.ProofsAreLong()) {
-    notes->push_back(heads.LongProofsWarning());
+    report->notes.push_back(heads.LongProofsWarning());
   }
 }
 

@@ -26,7 +26,7 @@ class HeadSigner {
   /// deletes the signing key of a removed node.
   void SayWhoIsTheCluster();
   /// Adds what `cairn status` must show about proofs.
-  void ListNotes(std::vector<std::string>* notes) const;
+  void ListNotes(api::StatusReport* report) const;
 
  private:
   void StoreAgain();

@@ -300,7 +300,7 @@ api::StatusReport Node::Report() const {
   report.verified = memory_watch_.scrub().verified();
   report.sessions = machine().session_count();
   report.longest_turn = longest_turn_;
-  report.notes = Notes();
+  AddNotes(&report);
   checkpointer_.Describe(&report);
   if (driver_.stops().paused()) {
     // What the node knew when it was paused no longer describes the cluster.
@@ -487,8 +487,9 @@ void Node::CheckClusterKey() {
   key_checked_ = true;
 }
 
-std::vector<std::string> Node::Notes() const {
-  std::vector<std::string> notes = driver_.stops().Notes();
+void Node::AddNotes(api::StatusReport* report) const {
+  driver_.stops().AddNotes(report);
+  std::vector<std::string>& notes = report->notes;
   if (memory_watch_.scrub().passes() == 0) {
     notes.push_back(fmt::format("verifies the blocks from before its start: {} of {}",
                                 memory_watch_.scrub().verified(), memory_watch_.scrub().all()));
@@ -497,7 +498,7 @@ std::vector<std::string> Node::Notes() const {
     notes.push_back(
         fmt::format("builds the history for proofs: {} of {} blocks", made.size, made.all));
   }
-  signer_.ListNotes(&notes);
+  signer_.ListNotes(report);
   for (const NodeId node : one_way_.nodes()) {
     notes.push_back(WordsOfOneWay(node));
   }
@@ -519,7 +520,6 @@ std::vector<std::string> Node::Notes() const {
         "the longest turn of its loop took {} ms of processor time; the target is {} ms",
         (longest_turn_ + 999) / 1000, kLongTurn / 1000));
   }
-  return notes;
 }
 
 void Node::Measure(const api::ReplicaStatus& status) {

@@ -110,7 +110,7 @@ class Node {
   void Measure(const api::ReplicaStatus& status);
   void SayWhoIsSilent();
   [[nodiscard]] std::string WordsOfOneWay(NodeId node) const;
-  [[nodiscard]] std::vector<std::string> Notes() const;
+  void AddNotes(api::StatusReport* report) const;
   [[nodiscard]] Status FaultsAllowed() const;
   Result<std::string> DoFault(const api::FaultCall& call);
 

@@ -4,7 +4,6 @@
 #include <map>
 #include <utility>
 
-#include "api/situation.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
 #include "client/admin.h"
@@ -42,7 +41,7 @@ class Comparison {
                                   report.reason);
       verdict_.nodes.push_back(std::move(node));
       if (report.report) {
-        NoteLostProofs(report.report->notes);
+        NoteLostProofs(report.report->coded_notes);
         eras_[report.node] = report.report->era;
       }
     }
@@ -74,11 +73,9 @@ class Comparison {
     node->problem = status;
   }
 
-  void NoteLostProofs(const std::vector<std::string>& notes) {
-    for (const std::string& note : notes) {
-      if (note.starts_with(api::kNoProofs)) {
-        proofs_ = Status::Integrity(note);
-      }
+  void NoteLostProofs(const api::CodedNotes& notes) {
+    if (const auto note = notes.find(api::NoteCode::kNoProofs); note != notes.end()) {
+      proofs_ = Status::Integrity(note->second);
     }
   }
 

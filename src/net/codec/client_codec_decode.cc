@@ -7,6 +7,7 @@
 #include "base/common/limits.h"
 #include "core/chain/block_format.h"
 #include "net/codec/client_codec.h"
+#include "net/codec/legacy_texts.h"
 #include "net/codec/sender.h"
 #include "net/codec/shared_codec.h"
 #include "proto/client.pb.h"
@@ -251,6 +252,18 @@ void TakeMembers(wire::StatusReport* from, FieldCheck& check, api::StatusReport*
   }
 }
 
+api::CodedNotes TakeCodedNotes(std::string_view bytes, FieldCheck& check) {
+  api::CodedNotes notes;
+  Reader coded(bytes);
+  while (coded.ok() && coded.left() > 0) {
+    const auto code = static_cast<api::NoteCode>(coded.U8());
+    std::string text(coded.String());
+    notes[code] = CheckedText(&text, check);
+  }
+  check.Require(coded.AtEnd(), "its coded notes are malformed");
+  return notes;
+}
+
 api::StatusReport Take(wire::StatusReport* from, FieldCheck& check) {
   api::StatusReport report;
   api::ReplicaStatus& replica = report.replica;
@@ -302,6 +315,8 @@ api::StatusReport Take(wire::StatusReport* from, FieldCheck& check) {
   for (std::string& note : *from->mutable_notes()) {
     report.notes.push_back(CheckedText(&note, check));
   }
+  report.coded_notes = from->has_coded_notes() ? TakeCodedNotes(from->coded_notes(), check)
+                                               : LegacyCodesOf(report.notes);
   report.formed = CheckedHashOrNone(from->formed(), check);
   if (from->backup_age() > 0) {
     report.backup_age = from->backup_age() - 1;

@@ -233,6 +233,14 @@ void Put(const api::StatusReport& from, wire::Reply& reply, BlockLoan& /*loan*/)
   for (const std::string& note : from.notes) {
     to->add_notes(note);
   }
+  // All codes share one field, because released clients limit the number of fields in a message.
+  if (!from.notes.empty()) {
+    Writer coded;
+    for (const auto& [code, text] : from.coded_notes) {
+      coded.U8(static_cast<std::uint8_t>(code)).String(text);
+    }
+    to->set_coded_notes(coded.Take());
+  }
   if (from.formed) {
     to->set_formed(ToBytes(*from.formed));
   }

@@ -220,7 +220,7 @@ void BaseMover::Describe(api::StatusReport* report) const {
   if (std::string why = waits_for(); !why.empty()) {
     report->replica.pruning_waits = std::move(why);
   }
-  erasure_.Describe(&report->notes);
+  erasure_.Describe(report);
 }
 
 std::string BaseMover::waits_for() const {

@@ -90,15 +90,18 @@ bool Erasure::busy() const {
   return due_ > erased_ && (eraser_ == nullptr || eraser_->obstacle().empty());
 }
 
-void Erasure::Describe(std::vector<std::string>* notes) const {
+void Erasure::Describe(api::StatusReport* report) const {
   if (busy()) {
-    notes->push_back(std::string(api::kErasingNote) +
-                     (eraser_ == nullptr ? durable_->directory.path() : eraser_->Files()));
+    report->AddNote(api::NoteCode::kErasing,
+                    eraser_ == nullptr ? durable_->directory.path() : eraser_->Files(),
+                    api::kErasingNote);
   } else if (eraser_ != nullptr) {
-    notes->push_back(std::string(api::kLeftoverNote) + eraser_->Files() + ": " +
-                     eraser_->obstacle() + (leftovers_.empty() ? "" : "; in " + leftovers_));
+    report->AddNote(api::NoteCode::kLeftovers,
+                    eraser_->Files() + ": " + eraser_->obstacle() +
+                        (leftovers_.empty() ? "" : "; in " + leftovers_),
+                    api::kLeftoverNote);
   } else if (!leftovers_.empty()) {
-    notes->push_back(std::string(api::kLeftoverNote) + leftovers_);
+    report->AddNote(api::NoteCode::kLeftovers, leftovers_, api::kLeftoverNote);
   }
 }
 

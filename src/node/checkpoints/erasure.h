@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "api/status_report.h"
 #include "node/durable_state.h"
 #include "storage/state/state_eraser.h"
 
@@ -24,7 +25,7 @@ class Erasure {
   /// Whether an erasure is due or under way, and nothing obstructs it.
   [[nodiscard]] bool busy() const;
   /// Appends the notes for the node's status.
-  void Describe(std::vector<std::string>* notes) const;
+  void Describe(api::StatusReport* report) const;
 
  private:
   /// Lists the files outside the state that may still contain pruned values.

@@ -141,36 +141,41 @@ std::string Stops::FullDisk(bool full) {
   return full ? "it treats its disk as full" : "it checks the real free space of its disk again";
 }
 
-std::vector<std::string> Stops::Notes() const {
-  std::vector<std::string> notes;
+void Stops::AddNotes(api::StatusReport* report) const {
+  using api::NoteCode;
   std::string delays;
   for (const auto& [peer, by] : late_.delays()) {
     delays += fmt::format("{}node {} {} ms", delays.empty() ? "" : ", ", peer, by / kMillisecond);
   }
   if (!delays.empty()) {
-    notes.push_back("its messages are delayed: to " + delays + " (delay 0 ends it)");
+    report->AddNote(NoteCode::kDelay,
+                    "its messages are delayed: to " + delays + " (delay 0 ends it)");
   }
   for (const HeldKind kind : late_.holds()) {
-    notes.push_back(fmt::format("holds back {} (release ends it)", NameOf(kind)));
+    const NoteCode code = kind == HeldKind::kAccepted  ? NoteCode::kHoldAccepted
+                          : kind == HeldKind::kPromise ? NoteCode::kHoldPromise
+                                                       : NoteCode::kHoldDecided;
+    report->AddNote(code, fmt::format("holds back {} (release ends it)", NameOf(kind)));
   }
   if (late_.dropped() > 0) {
-    notes.push_back(
+    report->notes.push_back(
         fmt::format("dropped {} messages because too many were waiting", late_.dropped()));
   }
   if (paused_) {
-    notes.emplace_back("is paused (resume ends it)");
+    report->AddNote(NoteCode::kPause, "is paused (resume ends it)");
   }
   if (crash_ != Crash::kNever) {
-    notes.push_back("dies " + CrashMoment() + " (crash off ends it)");
+    report->AddNote(crash_ == Crash::kBeforeCommit ? NoteCode::kCrashBefore : NoteCode::kCrashAfter,
+                    "dies " + CrashMoment() + " (crash off ends it)");
   }
   if (slow_disk()) {
-    notes.push_back(
+    report->AddNote(
+        NoteCode::kSlowDisk,
         fmt::format("each commit takes {} ms longer (slowDisk 0 ends it)", slow_disk_ms_));
   }
   if (full_disk_) {
-    notes.emplace_back("treats its disk as full (fullDisk off ends it)");
+    report->AddNote(NoteCode::kFullDisk, "treats its disk as full (fullDisk off ends it)");
   }
-  return notes;
 }
 
 void Stops::Send(std::span<const replica::Outbound> messages, const replica::Stamp& stamp,

@@ -30,8 +30,8 @@ class Stops {
   /// Begins or ends a stop. Returns a sentence that says what was done; Usage if the call is not a
   /// valid stop.
   Result<std::string> Do(const api::FaultCall& call);
-  /// The stops that are in force, one sentence each. client::Heal and the page match their endings.
-  [[nodiscard]] std::vector<std::string> Notes() const;
+  /// Adds a note for each active fault. Released clients match the texts (net/codec/legacy_texts.h).
+  void AddNotes(api::StatusReport* report) const;
 
   /// As PeerNetwork::Send, but late where a stop says so.
   void Send(std::span<const replica::Outbound> messages, const replica::Stamp& stamp,

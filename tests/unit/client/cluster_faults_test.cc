@@ -19,7 +19,7 @@ class ClusterFaultsTest : public ::testing::Test {
         }
         api::StatusReport report;
         report.replica.node = node;
-        report.notes = {"each commit takes 2000 ms longer (slowDisk 0 ends it)"};
+        report.AddNote(api::NoteCode::kSlowDisk, "slow");
         return report;
       };
     }

@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "api/erasure.h"
 #include "unit/client/fake_cluster.h"
 
 namespace cairn::client {
@@ -11,12 +10,11 @@ namespace {
 class AwaitErasureTest : public ::testing::Test {
  protected:
   /// The node has this note until then.
-  void SetNote(NodeId node, std::string_view beginning, const std::string& files, Micros until) {
-    fake_.nodes[node].answer = [this, note = std::string(beginning) + files,
-                                until](const api::CallBody&) {
+  void SetNote(NodeId node, api::NoteCode code, const std::string& files, Micros until) {
+    fake_.nodes[node].answer = [this, code, files, until](const api::CallBody&) {
       api::StatusReport report;
       if (fake_.now < until) {
-        report.notes = {note};
+        report.AddNote(code, files);
       }
       return api::ReplyBody(report);
     };
@@ -32,8 +30,8 @@ class AwaitErasureTest : public ::testing::Test {
 
 TEST_F(AwaitErasureTest, WaitsForAnErasureAndReturnsTheLeftovers) {
   const Micros end = fake_.now + 30 * kSecond;
-  SetNote(1, api::kErasingNote, "state/7.sst", end);
-  SetNote(2, api::kLeftoverNote, "quarantine", kForever);
+  SetNote(1, api::NoteCode::kErasing, "state/7.sst", end);
+  SetNote(2, api::NoteCode::kLeftovers, "quarantine", kForever);
   const std::vector<Leftover> leftovers = Await();
   EXPECT_GE(fake_.now, end);
   ASSERT_EQ(leftovers.size(), 1U);
@@ -42,7 +40,7 @@ TEST_F(AwaitErasureTest, WaitsForAnErasureAndReturnsTheLeftovers) {
 }
 
 TEST_F(AwaitErasureTest, NamesAStalledErasureAndANodeThatStops) {
-  SetNote(1, api::kErasingNote, "state/7.sst", kForever);
+  SetNote(1, api::NoteCode::kErasing, "state/7.sst", kForever);
   fake_.nodes[2].up = false;
   const std::vector<Leftover> leftovers = Await();
   ASSERT_EQ(leftovers.size(), 2U);

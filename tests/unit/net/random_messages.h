@@ -254,6 +254,7 @@ class RandomMessages {
     report.sessions = Wide();
     report.longest_turn = Wide();
     report.notes = {Bytes(40), Bytes(20)};
+    report.AddNote(api::NoteCode::kErasing, Bytes(20));
     report.formed = AnyHash();
     report.backup_age = AnySlot();
     report.backup_slot = AnySlot();
@@ -472,7 +473,7 @@ inline auto Fields(const api::StatusReport& m) {
                          m.notes, m.formed, m.cluster_key, m.signers, r.base, r.installs, r.parts,
                          r.parts_here, r.lost_parts, r.policy, r.pending, r.agreed, r.pending_bytes,
                          r.base_bytes, r.pruning_waits, m.disk, m.differed, r.voters, r.removed,
-                         m.listens, m.members, m.differences);
+                         m.listens, m.members, m.differences, m.coded_notes);
 }
 inline auto Fields(const api::ChainPart& m) {
   return std::make_tuple(m.tip, m.decided, Fields(m.blocks));

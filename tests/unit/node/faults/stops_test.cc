@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "net/codec/legacy_texts.h"
 #include "tests/unit/base/common/contains.h"
 #include "tests/unit/node/fixture.h"
 
@@ -37,21 +38,27 @@ TEST_F(StopsTest, EachIsShownUntilItsOppositeEndsIt) {
     Kind begin;
     std::uint32_t ms;
     Kind end;
-    const char* shown;
+    const char* shown;  // Released clients and pages match these phrases.
   };
   Start(2);
-  for (const Pair& pair : {Pair{Kind::kDelay, 50, Kind::kDelay, "to node 2 50 ms"},
-                           {Kind::kHoldAccepted, 0, Kind::kRelease, "each Accepted"},
-                           {Kind::kHoldPromise, 0, Kind::kRelease, "each Promise"},
-                           {Kind::kHoldDecided, 0, Kind::kRelease, "knows as decided"},
-                           {Kind::kPause, 0, Kind::kResume, "is paused"},
-                           {Kind::kCrashBeforeCommit, 0, Kind::kCrashNever, "dies before"},
-                           {Kind::kCrashAfterCommit, 0, Kind::kCrashNever, "dies after"},
-                           {Kind::kSlowDisk, 1, Kind::kSlowDisk, "1 ms longer"},
-                           {Kind::kFullDisk, 0, Kind::kFreeDisk, "disk as full"}}) {
+  for (const Pair& pair :
+       {Pair{Kind::kDelay, 50, Kind::kDelay, "to node 2 50 ms (delay 0 ends it)\n"},
+        {Kind::kHoldAccepted, 0, Kind::kRelease, "holds back each Accepted (release ends it)\n"},
+        {Kind::kHoldPromise, 0, Kind::kRelease, "each Promise (release ends it)\n"},
+        {Kind::kHoldDecided, 0, Kind::kRelease, "as decided (release ends it)\n"},
+        {Kind::kPause, 0, Kind::kResume, "is paused (resume ends it)\n"},
+        {Kind::kCrashBeforeCommit, 0, Kind::kCrashNever,
+         "dies before its next commit (crash off ends it)\n"},
+        {Kind::kCrashAfterCommit, 0, Kind::kCrashNever,
+         "dies after its next commit (crash off ends it)\n"},
+        {Kind::kSlowDisk, 1, Kind::kSlowDisk, "1 ms longer (slowDisk 0 ends it)\n"},
+        {Kind::kFullDisk, 0, Kind::kFreeDisk, "as full (fullDisk off ends it)\n"}}) {
     EXPECT_FALSE(Contains(Notes(), pair.shown));
     EXPECT_TRUE(Do(pair.begin, pair.ms).ok());
     EXPECT_TRUE(Contains(Notes(), pair.shown)) << Notes();
+    const api::StatusReport report = (*nodes_)[1].Report();
+    EXPECT_EQ(report.coded_notes.size(), 1U);
+    EXPECT_EQ(report.coded_notes, net::LegacyCodesOf(report.notes));
     EXPECT_TRUE(Do(pair.end).ok());
     EXPECT_FALSE(Contains(Notes(), pair.shown)) << Notes();
   }
