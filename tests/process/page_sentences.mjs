@@ -3,12 +3,31 @@
 
 import assert from 'assert';
 import { axisOf, UNITS } from './axis.js';
+import { legacyFaultsOf } from './legacy.js';
 import { news } from './news.js';
 import { headline } from './sentences.js';
 import { assess, badgeOf } from './state.js';
 
 const START = { time: 1, incarnation: 'a', tip: 7, lost_chain: false, repaired: [] };
-const NOTES = { holds: ['holds back each Accepted (release ends it)'], paused: ['is paused (resume ends it)'] };
+const FAULTS = { holds: { hold_accepted: 'holds back each Accepted (release ends it)' }, paused: { pause: 'is paused (resume ends it)' } };
+
+// The notes of releases 0.2 to 0.5.
+for (const [name, note] of [
+  ['delay', 'what it says is delayed: to node 2 50 ms (delay 0 ends it)'],
+  ['delay', 'its messages are delayed: to node 2 50 ms (delay 0 ends it)'],
+  ['hold_accepted', 'holds back each Accepted (release ends it)'],
+  ['hold_promise', 'holds back each Promise (release ends it)'],
+  ['hold_decided', 'holds back what it knows as decided (release ends it)'],
+  ['pause', 'is paused (resume ends it)'],
+  ['crash_before', 'dies before its next commit (crash off ends it)'],
+  ['crash_after', 'dies after it commits write 3 (crash off ends it)'],
+  ['slow_disk', 'each commit is made to take 9 ms longer (slowDisk 0 ends it)'],
+  ['slow_disk', 'each commit takes 9 ms longer (slowDisk 0 ends it)'],
+  ['full_disk', 'is made to take its disk for full (fullDisk off ends it)'],
+  ['full_disk', 'treats its disk as full (fullDisk off ends it)'],
+]) {
+  assert.deepStrictEqual(legacyFaultsOf(['another note', note]), { [name]: note });
+}
 
 /** `kinds` has for each node 'ok', 'down', 'paused', 'forgot', 'full' or 'holds'. `claims`: it says that it leads. */
 class World {
@@ -39,7 +58,7 @@ class World {
       now: {
         role: this.is(id, 'paused') ? 'paused' : this.is(id, 'forgot') ? 'learner' : id === this.claims ? 'leader' : 'follower',
         quorum: id === this.claims, ballot: '1.1', decided: 9, applied: 9, goal: 9, tip: 9, lost: 0, era: null, start: START,
-        full: this.is(id, 'full'), notes: NOTES[this.kinds[id - 1]] || [],
+        full: this.is(id, 'full'), faults: FAULTS[this.kinds[id - 1]] || {},
         links: Object.fromEntries(this.ids.filter((b) => b !== id).map((b) => [b, this.isCut(id, b) ? 'cut' : this.hears(id, b) ? 'up' : 'silent'])),
         ...more[id],
       },

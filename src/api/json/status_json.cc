@@ -61,6 +61,26 @@ void AddMembership(const api::StatusReport& report, text::Json* node) {
   }
 }
 
+text::Json FaultsJson(const api::CodedNotes& notes) {
+  using api::NoteCode;
+  constexpr std::pair<NoteCode, const char*> kNames[] = {{NoteCode::kDelay, "delay"},
+                                                         {NoteCode::kHoldAccepted, "hold_accepted"},
+                                                         {NoteCode::kHoldPromise, "hold_promise"},
+                                                         {NoteCode::kHoldDecided, "hold_decided"},
+                                                         {NoteCode::kPause, "pause"},
+                                                         {NoteCode::kCrashBefore, "crash_before"},
+                                                         {NoteCode::kCrashAfter, "crash_after"},
+                                                         {NoteCode::kSlowDisk, "slow_disk"},
+                                                         {NoteCode::kFullDisk, "full_disk"}};
+  text::Json json = text::Json::object();
+  for (const auto& [code, name] : kNames) {
+    if (const auto note = notes.find(code); note != notes.end()) {
+      json[name] = note->second;
+    }
+  }
+  return json;
+}
+
 }  // namespace
 
 text::Json BallotJson(const Ballot& ballot) {
@@ -149,6 +169,7 @@ text::Json LiveNodeJson(NodeId node, const api::StatusReport* report) {
     json["quorum"] = report->replica.quorum;
     json["all_speak"] = report->replica.all_speak;
     json["ready"] = api::WhyNotReady(*report).empty();
+    json["faults"] = FaultsJson(report->coded_notes);
     if (!report->members.table.all.empty()) {
       json.update(LiveTableJson(report->members));
     }

@@ -22,7 +22,8 @@ namespace cairn::json {
 [[nodiscard]] text::Json NodeJson(NodeId node, const api::StatusReport* report);
 
 /// The same for those who watch a live node. More fields: words (the situation, as a sentence),
-/// leader (0: none known), quorum, ready (api/readiness.h). Of the node's table, if it reports one: members
+/// leader (0: none known), quorum, ready (api/readiness.h), faults (the note of each injected
+/// fault, by its name). Of the node's table, if it reports one: members
 /// (each with id and role), members_at (its slot), former (each removed node with id and removed, a slot),
 /// leaving (the voter that an open change removes, or null), waits (as in api::MembersStatus, or null).
 [[nodiscard]] text::Json LiveNodeJson(NodeId node, const api::StatusReport* report);

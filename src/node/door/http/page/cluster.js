@@ -1,6 +1,7 @@
 // What this page knows of the cluster. Each node tells about itself, over a stream of its own: when
 // one dies, the others go on telling.
 
+import { legacyFaultsOf } from './legacy.js';
 import { Recording } from './recording.js';
 import { eventsOf, request } from './request.js';
 import { assess, badgeOf, linkName } from './state.js';
@@ -183,6 +184,7 @@ export class Cluster extends EventTarget {
       return;
     }
     node.undecided = event.undecided ?? (node.now?.tip_hash === event.node.tip_hash ? node.undecided : []);
+    event.node.faults ??= legacyFaultsOf(event.node.notes);
     Object.assign(node, { now: event.node, directory: null, nextRead: 0 });
     node.heard = Date.now();
     node.up = true;

@@ -24,7 +24,7 @@ export class NodePanel {
     }
     const state = this.cluster.badge(id);
     // The confirmation of a planned crash is outdated once the node is down.
-    if (id !== this.shown || (!node.up && this.said.textContent.includes('it dies'))) {
+    if (id !== this.shown || (!node.up && this.confirmsCrash)) {
       this.shown = id;
       this.said.textContent = '';
     }
@@ -55,7 +55,7 @@ export class NodePanel {
     return true;
   }
 
-  isFull(now) { return Boolean(now?.full || now?.notes.some((note) => note.includes('fullDisk off'))); }
+  isFull(now) { return Boolean(now?.full || now?.faults.full_disk); }
 
   /** A sentence on a node that does not simply vote; else nothing. */
   standing({ role, removed, leaves }) {
@@ -97,20 +97,20 @@ export class NodePanel {
   /** Returns two lists of buttons, each as its label, its command and its action. */
   faults(node, state) {
     const { id, up, now } = node;
-    const fault = (name, more = '') => () => this.do(node, () =>
-      this.cluster.ask(`/fault?do=${name}${more}`, { method: 'POST' }, node));
+    const fault = (name, isCrash = false) => () => this.do(node, () =>
+      this.cluster.ask(`/fault?do=${name}`, { method: 'POST' }, node), isCrash);
     const dev = (name) => () => this.do(node, () => this.cluster.askDev(`/${name}?node=${id}`));
     const paused = state.word === 'paused';
     const full = this.isFull(now);
-    const has = (start) => now.notes.some((note) => note.startsWith(start));
-    const crash = (when) => up && (has(`dies ${when}`) ? ['Cancel the crash', `cairn fault crash ${id} off`, fault('crashOff')]
-      : [`Crash ${when} sync`, `cairn fault crash ${id} ${when}`, fault(`crash${capital(when)}`)]);
+    const has = (...names) => names.some((name) => now.faults[name]);
+    const crash = (when) => up && (has(`crash_${when}`) ? ['Cancel the crash', `cairn fault crash ${id} off`, fault('crashOff')]
+      : [`Crash ${when} sync`, `cairn fault crash ${id} ${when}`, fault(`crash${capital(when)}`, true)]);
     const common = [
       !up && ['Start it', `cairn ${this.cluster.dev ? 'dev start' : 'server'} ${id}`, this.cluster.dev && dev('start')],
       up && ['Kill it', `cairn fault failProcess ${id}`, fault('failProcess')],
       crash('before'),
       crash('after'),
-      up && (has('holds back') ? ['Release its votes', `cairn fault release ${id}`, fault('release')]
+      up && (has('hold_accepted', 'hold_promise', 'hold_decided') ? ['Release its votes', `cairn fault release ${id}`, fault('release')]
         : ['Hold its votes', `cairn fault hold ${id} accepted`, fault('holdAccepted')]),
     ];
     const rare = [
@@ -125,13 +125,15 @@ export class NodePanel {
     return { common, rare };
   }
 
-  async do(node, run) {
+  async do(node, run, isCrash = false) {
     try {
       const done = await run();
       this.said.textContent = done.message || '';
+      this.confirmsCrash = isCrash;
     } catch (error) {
       // A node that is told to die does not answer.
       this.said.textContent = error.error ? error.message : '';
+      this.confirmsCrash = false;
     }
   }
 

@@ -56,13 +56,13 @@ export function assess(reports, before = { nodes: [], cuts: [] }) {
 }
 
 function describe({ id, role, joins, leaves, removed, up, hidden, now }, old) {
-  const live = up ? now : { notes: [] };
+  const live = up ? now : { faults: {} };
   const paused = live.role === 'paused';
   // A learner hears of its promotion after the others.
   const own = (live.members || []).find((member) => member.id === id);
   const isNew = Boolean(joins) || (role === 'voter' && live.role === 'learner' && Boolean(own) && own.role === 'learner');
   const forgot = role === 'voter' && !isNew && (up && !paused ? live.role === 'learner' : Boolean(old.forgot));
-  const faults = live.notes.filter((note) => note.endsWith(' ends it)') && !/\((resume|fullDisk off) ends/.test(note));
+  const faults = Object.keys(live.faults).filter((name) => name !== 'pause' && name !== 'full_disk').map((name) => live.faults[name]);
   return {
     id, role, leaves, removed, up, now, paused, forgot, faults,
     joins: isNew,
@@ -72,7 +72,7 @@ function describe({ id, role, joins, leaves, removed, up, hidden, now }, old) {
     votes: role === 'voter' && (up ? VOTING.includes(live.role) : !forgot),
     forms: live.role === 'forming',
     full: Boolean(live.full),
-    holds: faults.some((note) => note.startsWith('holds back each Accepted')),
+    holds: Boolean(live.faults.hold_accepted),
     work: live.installs ? 'installs' : live.lost > 0 ? 'repairs' : live.goal - live.applied > FAR_BEHIND ? 'catches up' : null,
     round: parseInt(live.ballot, 10) || 0,
     reach: null,
