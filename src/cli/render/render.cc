@@ -129,12 +129,9 @@ std::string LastBackupLine(const std::vector<client::NodeReport>& reports) {
   return "last backup: " + ago + " ago, up to slot " + std::to_string(newest->backup_slot) + "\n";
 }
 
-}  // namespace
-
-std::string RequestText(const Request& request, const std::string& author) {
-  const std::string who = "  (" + (author.empty() ? "" : "by " + author + ", ") + "client " +
-                          text::ClientText(request.client) + ", sequence " +
-                          std::to_string(request.sequence) + ")";
+/// `who` is appended to the request of a client.
+std::string RequestTextWith(const Request& request, const std::string& author,
+                            const std::string& who) {
   const api::OperationRow* row = api::FindOperation(request.op);
   if (request.op == Op::kHidden) {
     return "hidden " + Reader(request.value).Digest().Hex();
@@ -180,12 +177,20 @@ std::string RequestText(const Request& request, const std::string& author) {
          (row != nullptr && row->has_value ? " = " + text::Quote(request.value) : "") + who;
 }
 
+}  // namespace
+
+std::string RequestText(const Request& request, const std::string& author) {
+  const std::string who = "  (" + (author.empty() ? "" : "by " + author + ", ") + "client " +
+                          text::ClientText(request.client) + ", sequence " +
+                          std::to_string(request.sequence) + ")";
+  return RequestTextWith(request, author, who);
+}
+
 std::string BriefRequest(const Request& request) {
   constexpr std::size_t kBriefBytes = 300;
-  const std::string text = RequestText(request, "");
+  const std::string text = RequestTextWith(request, "", "");
   const bool is_long_record = request.op == Op::kForm || NamesSigners(request);
-  const std::string brief =
-      text.substr(0, is_long_record ? text.find(':') : text.rfind("  (client "));
+  const std::string brief = text.substr(0, is_long_record ? text.find(':') : std::string::npos);
   return brief.size() <= kBriefBytes ? brief
                                      : brief.substr(0, brief.rfind(' ', kBriefBytes)) + " …";
 }
