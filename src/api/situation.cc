@@ -1,5 +1,7 @@
 #include "api/situation.h"
 
+#include <set>
+
 namespace cairn::api {
 namespace {
 
@@ -160,6 +162,26 @@ std::string Describe(const Situation& situation) {
       break;
   }
   return other + " leads" + AndFull(situation);
+}
+
+NodeId PeerOf(const Situation& situation) {
+  using Kind = Situation::Kind;
+  const Kind kind = situation.kind;
+  std::set<NodeId> nodes;
+  if (kind == Kind::kLed || kind == Kind::kOtherEra || kind == Kind::kDoubted) {
+    nodes.insert(situation.other);
+  } else if (kind == Kind::kForming || kind == Kind::kBlockOneOpen) {
+    nodes.insert(OnlyNode(situation.missing));
+  } else if (kind == Kind::kMajorityForgot) {
+    nodes.insert(OnlyNode(situation.forgetful));
+  }
+  if (kind == Kind::kLed || kind == Kind::kForming || kind == Kind::kNoLeader ||
+      kind == Kind::kEmpty || kind == Kind::kReplaced) {
+    nodes.insert(OnlyNode(situation.full.nodes));
+  }
+  nodes.erase(0);
+  nodes.erase(situation.node);
+  return OnlyNode(nodes);
 }
 
 std::string Describe(const LostProofs& lost) {

@@ -75,5 +75,7 @@ inline constexpr std::string_view kNoProofs = "NO PROOFS: ";
 [[nodiscard]] std::string Describe(const LostProofs& lost);
 [[nodiscard]] std::string Describe(const FullDisks& full);
 [[nodiscard]] std::string Describe(const Situation& situation);
+/// Returns the other node that the situation is about, or 0 if there is none or several.
+[[nodiscard]] NodeId PeerOf(const Situation& situation);
 
 }  // namespace cairn::api

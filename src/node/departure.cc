@@ -2,6 +2,8 @@
 
 #include <spdlog/spdlog.h>
 
+#include "base/system/log_peer.h"
+
 namespace cairn::node {
 namespace {
 
@@ -24,6 +26,7 @@ void Departure::Begin(Micros now) {
 void Departure::Look(Micros now) {
   if (step_ == Step::kHandingOver && (replica_->HasLeft() || now >= began_ + kHandedOverWithin)) {
     if (led_ && !replica_->leading() && replica_->LeaderHint() != 0) {
+      const system::LogPeer about{replica_->LeaderHint()};
       spdlog::info("has handed over to node {} in {} ms", replica_->LeaderHint(),
                    (now - began_) / 1000);
     }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/system/clock.h"
+#include "base/system/log_peer.h"
 #include "core/chain/head.h"
 #include "storage/directory/signing_seed.h"
 #include "storage/files/quarantine.h"
@@ -136,6 +137,7 @@ void HeadSigner::SayWhoIsTheCluster() {
   if (heads.lost() != lost_proofs_) {
     lost_proofs_ = heads.lost();
     if (lost_proofs_) {
+      const system::LogPeer about{OnlyNode(lost_proofs_->other), OnlyNode(lost_proofs_->silent)};
       spdlog::error(api::Describe(*lost_proofs_));
     }
   }
@@ -148,12 +150,14 @@ void HeadSigner::SayWhoIsTheCluster() {
                 [&](const auto& logged) { return !mismatches.contains(logged.first); });
   for (const auto& [node, mismatch] : mismatches) {
     if (mismatches_.emplace(node, mismatch.is_outvoted).second) {
+      const system::LogPeer about{node};
       spdlog::error("THE STATES DIFFER: {}", mismatch.message);
     }
   }
   if (forks_ < heads.forks().size()) {
     forks_ = heads.forks().size();
     for (const auto& [node, words] : heads.forks()) {
+      const system::LogPeer about{node};
       spdlog::error("THE HISTORY FORKS: {}", words);
     }
   }

@@ -11,6 +11,7 @@
 #include "base/common/fatal.h"
 #include "base/common/limits.h"
 #include "base/system/clock.h"
+#include "base/system/log_peer.h"
 #include "base/text/text.h"
 #include "core/chain/block_format.h"
 #include "core/engine/shares.h"
@@ -336,6 +337,7 @@ Result<std::string> Node::ChangeLink(bool cut, NodeId a, NodeId b) {
   }
   const std::string link =
       "the link between node " + std::to_string(self_) + " and node " + std::to_string(peer);
+  const system::LogPeer about{peer};
   if (cut) {
     peers_->FailLink(peer);
     spdlog::warn("{} is cut, in both directions", link);
@@ -363,6 +365,9 @@ Result<std::string> Node::Stop(const api::FaultCall& call) {
     return done;
   }
   std::string words = "node " + std::to_string(self_) + ": " + done.value();
+  const system::LogPeer about{call.kind != api::FaultCall::Kind::kDelay ? 0
+                              : call.b != 0                             ? call.b
+                                            : OnlyNode(peers_->peers())};
   spdlog::warn("injected fault: {}", done.value());
   return words;
 }
@@ -393,6 +398,7 @@ std::string Node::Reconnect(const std::vector<NodeId>& leave_out) {
             text::NodesText(cut) + (cut.size() == 1 ? " stays" : " stay") +
             " cut until fixLink restores " + (cut.size() == 1 ? "it" : "them");
   }
+  const system::LogPeer about{OnlyNode(reached), OnlyNode(leave_out), OnlyNode(cut)};
   spdlog::info(done);
   return done;
 }
@@ -404,6 +410,7 @@ void Node::SayWhoIsSilent() {
     const bool expected = is_member && node != self_ && members.Find(node) != nullptr &&
                           !peers_->IsCut(node) && std::ranges::count(left_out_, node) == 0;
     const bool hears = expected && replica_.Hears(node);
+    const system::LogPeer about{node};
     if (!expected || !formed_) {
       watch_.Forget(node);
     } else if (const auto news = watch_.Look(node, hears, replica_now_)) {
@@ -439,6 +446,7 @@ void Node::SayWhatChanged() {
   changed_(status);
   recovery_.Poll(status, replica_now_);
   if (situation_news_.Look(status, replica_now_)) {
+    const system::LogPeer about{status.words_peer};
     spdlog::info(status.words);
   }
   news_.Look({.status = status,

@@ -57,4 +57,10 @@ struct Author {
 /// Nodes that make a majority of `nodes`.
 constexpr std::size_t QuorumOf(std::size_t nodes) { return nodes / 2 + 1; }
 
+/// Returns the only node of a container, or 0 if it has none or several.
+template <typename Nodes>
+[[nodiscard]] NodeId OnlyNode(const Nodes& nodes) {
+  return nodes.size() == 1 ? *nodes.begin() : 0;
+}
+
 }  // namespace cairn

@@ -2,6 +2,7 @@
 
 #include <spdlog/details/log_msg.h>
 
+#include <bit>
 #include <chrono>
 #include <string>
 #include <string_view>
@@ -11,25 +12,6 @@
 
 namespace cairn::cli {
 namespace {
-
-/// The other node that the line is about: the only one that it names. 0: none, or several.
-NodeId PeerIn(std::string_view line, NodeId self) {
-  constexpr std::string_view kNode = "node ";
-  NodeId peer = 0;
-  for (std::size_t at = line.find(kNode); at != std::string_view::npos;
-       at = line.find(kNode, at + 1)) {
-    const std::string_view rest = line.substr(at + kNode.size());
-    const NodeId named =
-        !rest.empty() && rest[0] >= '1' && rest[0] <= '9' ? static_cast<NodeId>(rest[0] - '0') : 0;
-    if (named != 0 && named != self) {
-      if (peer != 0 && peer != named) {
-        return 0;
-      }
-      peer = named;
-    }
-  }
-  return peer;
-}
 
 /// As RFC 3339 has it: "2024-05-01T12:00:00.000123Z".
 std::string TimeOf(const spdlog::details::log_msg& message) {
@@ -56,8 +38,9 @@ void JsonFormatter::format(const spdlog::details::log_msg& message, spdlog::memo
   if (state_->leader != 0) {
     json["leader"] = state_->leader.load();
   }
-  if (const NodeId peer = PeerIn(words, node_); peer != 0) {
-    json["peer"] = peer;
+  const std::uint32_t peers = static_cast<std::uint32_t>(message.source.line) & ~(1U << node_);
+  if (std::has_single_bit(peers)) {
+    json["peer"] = std::countr_zero(peers);
   }
   const std::string line = text::Dump(json) + "\n";
   to.append(line.data(), line.data() + line.size());

@@ -20,6 +20,7 @@ struct LogState {
 };
 
 /// Fields: time level node message ballot slot leader peer; those that are not known are left out.
+/// A message's `source.line` must hold system::LogPeer::current() of the thread that has logged it.
 class JsonFormatter final : public spdlog::formatter {
  public:
   /// `state` is not owned.

@@ -18,6 +18,7 @@
 #include <mutex>
 #include <utility>
 
+#include "base/system/log_peer.h"
 #include "cli/render/colours.h"
 #include "cli/server/emphasis.h"
 #include "cli/server/json_log.h"
@@ -67,7 +68,10 @@ class Sink : public StandardError {
     }
   }
 
-  void log(const spdlog::details::log_msg& message) override {
+  void log(const spdlog::details::log_msg& logged) override {
+    // Another thread may format the line, so the nodes travel in a field that cairn does not use otherwise.
+    spdlog::details::log_msg message = logged;
+    message.source.line = static_cast<int>(system::LogPeer::current());
     if (message.level != spdlog::level::trace) {
       Remember(message);
     }

@@ -18,7 +18,8 @@ namespace cairn::cli {
 
 struct LogStyle {
   /// Each line is a JSON object: time level node message, and what the node knew when it wrote the
-  /// line: ballot slot leader. `peer` is the other node that the line is about, if it names one.
+  /// line: ballot slot leader. `peer` is the other node that the line is about, if there is exactly one
+  /// (base/system/log_peer.h).
   bool json = false;
   std::string level = "trace";  ///< "trace", "info", "warning" or "error": this and all above.
 };

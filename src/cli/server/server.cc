@@ -17,6 +17,7 @@
 
 #include "base/common/check.h"
 #include "base/system/clock.h"
+#include "base/system/log_peer.h"
 #include "base/system/signal_name.h"
 #include "base/text/text.h"
 #include "cli/server/console_channel.h"
@@ -436,6 +437,8 @@ int RunServer(const ServerCommand& command) {
     if (node.value()->has_new_base()) {
       start::RestartAfterProgress(*why);
     }
+    const auto& reason = node.value()->exit_reason();
+    const system::LogPeer about{reason ? reason->peer : 0};
     start::RestartNow(*why);
   }
   manager.Stopping();

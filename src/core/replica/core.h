@@ -36,6 +36,7 @@ struct ExitReason {
   Kind kind = Kind::kInstalled;
   Slot slot = 0;             ///< For kWrongState.
   std::string message = {};  ///< For kStaleDisk: a sentence for the log.
+  NodeId peer = 0;           ///< For kStaleDisk: the node that has confirmed it.
 };
 
 struct Core {

@@ -137,8 +137,13 @@ api::ReplicaStatus Replica::Report() const {
   status.speaks = core_.options.speaks;
   status.all_speak = SpokenByAll(core_);
   status.leaving = handover_.leaving();
-  status.words = status.leaving ? "node " + std::to_string(status.node) + " is stopping"
-                                : api::Describe(Assess());
+  if (status.leaving) {
+    status.words = "node " + std::to_string(status.node) + " is stopping";
+  } else {
+    const api::Situation situation = Assess();
+    status.words = api::Describe(situation);
+    status.words_peer = api::PeerOf(situation);
+  }
   return status;
 }
 

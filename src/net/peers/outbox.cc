@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/common/limits.h"
+#include "base/system/log_peer.h"
 #include "net/peers/multipart.h"
 
 namespace cairn::net {
@@ -204,6 +205,7 @@ void Outbox::Tend(Way* way, Connection* connection) {
 
 void Outbox::Open(Way* way, Connection* connection) {
   const PeerAddress& to = way->address;
+  const system::LogPeer about{to.id};
   if (keys_ && !plain_ && !to.key) {
     limiter_->Warn("no link to node " + std::to_string(to.id) +
                    ": neither the chain nor the cluster file has its key");
@@ -250,6 +252,7 @@ void Outbox::Look(Way* way, bool all) {
     dealer->Look();
     if ((all || dealer->socket().signalled() || dealer->credit().awaits_echo()) &&
         !ReadAnswers(way, dealer)) {
+      const system::LogPeer about{way->address.id};
       limiter_->Warn("what answers at the address of node " + std::to_string(way->address.id) +
                      " is no peer port of cairn: compare the addresses in the cluster files");
       way->answerer = Answerer::kAnother;
@@ -293,6 +296,7 @@ bool Outbox::ReadAnswer(Way* way, Dealer* dealer, std::string_view frame) {
   if (!sender.ok() || sender.value() != peer.id) {
     way->answerer = Answerer::kAnother;
   }
+  const system::LogPeer about{header->from, sender.ok() ? peer.id : 0};
   if (!sender.ok()) {
     limiter_->Warn(sender.status().message());
   } else if (sender.value() != peer.id) {
@@ -419,6 +423,7 @@ void Outbox::SendBatch(const Peer& peer, Dealer* dealer,
         encoder_.Encode(header_, rest, dealer->queued().InFrame(frame));
     if (!taken.ok()) {
       ++unsent_;
+      const system::LogPeer about{id};
       limiter_->Warn("to node " + std::to_string(id) + ": " + taken.status().message());
       rest = rest.subspan(1);
       continue;

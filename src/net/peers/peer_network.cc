@@ -7,6 +7,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "base/system/log_peer.h"
 #include "net/codec/sender.h"
 #include "net/peers/farewells.h"
 #include "net/peers/links.h"
@@ -193,6 +194,7 @@ void PeerNetwork::Impl::Deny(const std::string& remote, const keys::PublicKey& k
     farewells->Meet(*owner);
     DropRemoved(*owner, remote);
   } else {
+    const system::LogPeer about{owner->address.id};
     Drop("refused a connection from " + remote + " to the peer port: it has the key that node " +
          std::to_string(owner->address.id) + " had until slot " + std::to_string(owner->until) +
          ". Stop that process, or start it with the node's present key");
@@ -231,6 +233,7 @@ void PeerNetwork::Impl::DropRemoved(const FormerPeer& removed, const std::string
   ++dropped;
   const Clock::time_point now = Clock::now();
   if (now - first_refused.try_emplace(removed.until, now).first->second >= options.removal_grace) {
+    const system::LogPeer about{removed.address.id};
     limiter.Warn(WordsOfRemoval(removed, remote));
   }
 }
@@ -266,6 +269,7 @@ void PeerNetwork::Impl::OpenFromPeer() {
   if (!sender.ok()) {
     peer_decoder.Skip();
     AnswerStranger(opened.value());
+    const system::LogPeer about{opened->from, router->proved()};
     Drop(sender.status().message());
     return;
   }
@@ -340,6 +344,7 @@ void PeerNetwork::Impl::NoteAddress() {
 std::optional<replica::Inbound> PeerNetwork::Impl::TakeFromPeer() {
   Result<PeerBody> body = peer_decoder.Next();
   if (!body.ok()) {
+    const system::LogPeer about{said.from};
     Drop("dropped a message of node " + std::to_string(said.from) + ": " + body.status().message());
     return std::nullopt;
   }
@@ -369,6 +374,7 @@ std::optional<replica::Inbound> PeerNetwork::Impl::TakeFromPeer() {
 }
 
 void PeerNetwork::Impl::HearFault(NodeId peer, const LinkFault& fault) {
+  const system::LogPeer about{peer};
   if (!options.allow_faults) {
     Drop("node " + std::to_string(peer) +
          " asks to cut or restore its link to this node, whose cluster file does not allow faults");

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/system/log_peer.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/directory/identity.h"
 #include "storage/directory/open_or_salvage.h"
@@ -48,6 +49,7 @@ void MemoryWatch::Look(Micros now, bool plays_full, std::uint64_t kept) {
   }
   if (const auto& reason = replica_->exit_reason();
       reason && reason->kind == replica::ExitReason::Kind::kStaleDisk) {
+    const system::LogPeer about{reason->peer};
     RequestRestart(reason->message, storage::BeginAnew(&memory_->directory, memory_->ledger.get(),
                                                        reason->message, say));
   }

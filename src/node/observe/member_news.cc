@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/common/printable.h"
+#include "base/system/log_peer.h"
 
 namespace cairn::node {
 
@@ -16,6 +17,7 @@ void MemberNews::Look(const Members& members) {
   }
   for (const FormerMember& former : members.former) {
     if (former.removed && former.until > before.changed) {
+      const system::LogPeer about{former.member.id};
       limiter_.Warn(fmt::format("node {} is removed at slot {}", former.member.id, former.until));
     }
   }
@@ -25,6 +27,7 @@ void MemberNews::Look(const Members& members) {
   if (!members.open && (before.open || members.voters_changed > before.changed)) {
     for (const NodeId node : std::exchange(new_voters_, {})) {
       if (members.HasVoter(node)) {
+        const system::LogPeer about{node};
         limiter_.Warn(fmt::format("node {} votes", node));
       }
     }
@@ -40,6 +43,7 @@ void MemberNews::Compare(const Member& member, const Member* before) {
       fmt::format("{} (client_port {}, peer_port {})", Printable(address.host, kMaxHostBytes),
                   address.client_port, address.peer_port);
   const bool is_new = before == nullptr || before->admitted != member.admitted;
+  const system::LogPeer about{member.id};
   if (is_new) {
     limiter_.Warn(fmt::format("node {} is added at slot {}{}, at {}", member.id, member.admitted,
                               member.role == MemberRole::kLearner ? " as a learner" : "", at));

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/common/limits.h"
+#include "base/system/log_peer.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
 
@@ -29,9 +30,9 @@ std::string Range(Slot first, Slot last) {
                        : fmt::format("blocks {} to {}", first, last);
 }
 
-/// " from nodes 1 and 3": the nodes whose count has grown. If there are none, the leader: it sends
+/// Returns the nodes whose count has grown. If there are none, the leader: it sends
 /// a follower the few blocks that it lacks.
-std::string Sources(const std::map<NodeId, Slot>& before, const News::Facts& facts) {
+std::vector<NodeId> Sources(const std::map<NodeId, Slot>& before, const News::Facts& facts) {
   std::vector<NodeId> nodes;
   for (const auto& [node, count] : facts.fetched) {
     const auto known = before.find(node);
@@ -42,7 +43,7 @@ std::string Sources(const std::map<NodeId, Slot>& before, const News::Facts& fac
   if (nodes.empty() && facts.status.leader != 0) {
     nodes.push_back(facts.status.leader);
   }
-  return nodes.empty() ? "" : " from " + text::NodesText(nodes);
+  return nodes;
 }
 
 std::string Speed(Slot blocks, Micros took) {
@@ -89,6 +90,7 @@ void News::LookAtLead(const Facts& facts) {
                           lead.adopted_from == facts.status.node
                               ? "which it had itself"
                               : fmt::format("from node {}", lead.adopted_from));
+    const system::LogPeer about{lead.tip == lead.decided ? 0 : lead.adopted_from};
     Tell(fmt::format("leads in ballot {} with the promises of {}; {}", led_.ToString(),
                      text::NodesText(lead.promised), adopted));
   }
@@ -130,7 +132,9 @@ void News::TellOfReturn(const Facts& facts, Micros now) {
   const api::ReplicaStatus& status = facts.status;
   const Slot got = status.tip - std::min(status.tip, return_->from);
   const Micros took = now - return_->began;
-  const std::string sources = Sources(fetched_, facts);
+  const std::vector<NodeId> senders = Sources(fetched_, facts);
+  const std::string sources = senders.empty() ? "" : " from " + text::NodesText(senders);
+  const system::LogPeer about{OnlyNode(senders)};
   // The status knows the goal only from linked nodes: it falls when links are lost.
   return_->goal = status.leader != 0 ? status.goal : std::max(return_->goal, status.goal);
   if (status.tip >= return_->goal) {
@@ -211,6 +215,7 @@ void News::LookAtWho(const Facts& facts) {
     }
   }
   if (const auto node = std::ranges::find_if(rejoining_, votes); node != rejoining_.end()) {
+    const system::LogPeer about{*node};
     Tell(fmt::format("{} is readmitted as incarnation {}, and votes again",
                      *node == self ? "this node" : fmt::format("node {}", *node),
                      FormatIncarnation(who_.at(*node))));

@@ -7,6 +7,7 @@
 #include <set>
 #include <span>
 
+#include "base/system/log_peer.h"
 #include "base/text/text.h"
 
 namespace cairn::node {
@@ -137,7 +138,7 @@ std::optional<RecoveryReport::Goal> RecoveryReport::FindGoal(const api::ReplicaS
   return Goal{last->decided, last->tip, now};
 }
 
-std::string RecoveryReport::MissedText(Slot last) const {
+void RecoveryReport::LogMissed(Slot last) const {
   std::set<NodeId> senders;
   for (const auto& [peer, slots] : sent_) {
     if (slots.first <= last && slots.second > kept_) {
@@ -156,7 +157,8 @@ std::string RecoveryReport::MissedText(Slot last) const {
     line += "; what it had accepted in " + SlotsAfter(kept_, held.tip) +
             (undecided_.empty() ? " was replaced" : " is not known as decided");
   }
-  return line;
+  const system::LogPeer about{OnlyNode(senders)};
+  spdlog::info("recovery 3/4: {}", line);
 }
 
 void RecoveryReport::Poll(const api::ReplicaStatus& status, Micros now) {
@@ -174,6 +176,7 @@ void RecoveryReport::Poll(const api::ReplicaStatus& status, Micros now) {
   }
   if (step_ == Step::kDisk) {
     spdlog::info("recovery 1/4: {}", HeldText(durable_));
+    const system::LogPeer about{OnlyNode(durable_.start.repaired_by)};
     spdlog::info("recovery 2/4: {}", ReplayedText(durable_));
     step_ = Step::kMissed;
   }
@@ -188,12 +191,13 @@ void RecoveryReport::Poll(const api::ReplicaStatus& status, Micros now) {
         "recovery waits: this node hears no leader, so it can't know yet what it has missed");
   }
   if (step_ == Step::kMissed && has_caught_up) {
-    spdlog::info("recovery 3/4: {}", MissedText(std::min(status.decided, goal_->tip)));
+    LogMissed(std::min(status.decided, goal_->tip));
     step_ = Step::kVote;
   }
   const Member* const own = replica_.members().Find(status.node);
   const bool is_learner = own != nullptr && own->role == MemberRole::kLearner;
   if (step_ == Step::kVote && status.leader != 0 && (is_learner || replica_.IsVoter())) {
+    const system::LogPeer about{status.leader};
     spdlog::info("recovery 4/4: is {}, and {} in ballot {}",
                  is_learner     ? "a learner without a vote"
                  : was_learner_ ? "voting"

@@ -34,7 +34,7 @@ class RecoveryReport {
   };
   void FollowLog();
   [[nodiscard]] std::optional<Goal> FindGoal(const api::ReplicaStatus& status, Micros now) const;
-  [[nodiscard]] std::string MissedText(Slot last) const;
+  void LogMissed(Slot last) const;
 
   const replica::Replica& replica_;
   const DurableState& durable_;

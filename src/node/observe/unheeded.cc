@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/common/roster.h"
+#include "base/system/log_peer.h"
 
 namespace cairn::node {
 namespace {
@@ -18,6 +19,7 @@ void TellOfStrangers(replica::Replica* replica, net::PeerNetwork* peers) {
   for (const replica::Stranger& stranger : replica->fencing().TakeStrangers()) {
     const std::string at = peers->AddressOf(stranger.node, stranger.life);
     const std::string incarnation = FormatIncarnation(stranger.incarnation);
+    const system::LogPeer about{stranger.node};
     switch (stranger.kind) {
       case Kind::kReplaced:
         peers->TellReplaced(stranger.node, stranger.incarnation);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/common/return_if_error.h"
+#include "base/system/log_peer.h"
 #include "base/text/text.h"
 #include "core/chain/block_format.h"
 #include "node/joined_key.h"
@@ -78,6 +79,7 @@ Status Join(node::DurableState* memory, const Founding& founding, const StartUpT
     return noted;
   }
   memory->joins = true;
+  const system::LogPeer about{founding.from};
   talk.inform(fmt::format("joins the cluster whose block 1 is {}; node {} has it up to slot {}",
                           ShortHash(founding.formed), founding.from, founding.decided));
   return Status::Ok();

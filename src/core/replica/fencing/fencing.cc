@@ -187,7 +187,7 @@ void Fencing::OnTellMemory(NodeId from, const TellMemory& told) {
         "node " + std::to_string(from) +
         ", which leads, says that the chain has replaced this data directory by a later "
         "one, and that the later one is silent: this is an older copy of what the node had";
-    core_.Exit({ExitReason::Kind::kStaleDisk, 0, std::move(message)});
+    core_.Exit({ExitReason::Kind::kStaleDisk, 0, std::move(message), from});
     return;
   }
   if (!doubts_.Settle(from, told.number) || told.seen.accused != core_.options.life ||
@@ -199,7 +199,7 @@ void Fencing::OnTellMemory(NodeId from, const TellMemory& told) {
       " of this node, whose ledger started this run with " + std::to_string(began_.commits) +
       ", and said so again when it was asked: this is an older copy of what the node had, "
       "and promises made since are lost";
-  core_.Exit({ExitReason::Kind::kStaleDisk, 0, std::move(message)});
+  core_.Exit({ExitReason::Kind::kStaleDisk, 0, std::move(message), from});
 }
 
 const char* Fencing::LinkTo(NodeId node) const {
