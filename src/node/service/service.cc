@@ -15,10 +15,6 @@
 namespace cairn::node {
 namespace {
 
-api::Answer ErrorAnswer(const Status& status) {
-  return {status.code(), status.message(), 0, {}, 0};
-}
-
 /// Returns true if the block is applied, has only puts, deletes and transactions, and changed no key.
 bool ChangedNoKey(const Block& block, const kv::StateMachine& machine) {
   const auto writes_keys = [](const Request& request) {
@@ -136,7 +132,7 @@ void Service::TakeCalls(int most, const std::function<bool()>& time_is_up) {
 
 void Service::Handle(door::InboundCall&& call) {
   if (const Status allowed = access_.Admit(&call); !allowed.ok()) {
-    door_->Reply(call.address, ErrorAnswer(allowed));
+    door_->Reply(call.address, api::AnswerOf(allowed));
     return;
   }
   calls_.Take(std::move(call));
@@ -171,7 +167,7 @@ std::size_t Service::ServeBackup(door::InboundCall& call) {
   const Micros began = system::ThreadTime();
   Result<api::BackupPart> part = backups_.Serve(std::get<api::BackupCall>(call.body), now);
   const api::ReplyBody reply =
-      part.ok() ? api::ReplyBody(std::move(part).value()) : ErrorAnswer(part.status());
+      part.ok() ? api::ReplyBody(std::move(part).value()) : api::AnswerOf(part.status());
   door_->Reply(call.address, reply);
   backup_pace_.Took(system::ThreadTime() - began, machine().applied(), now);
   return kMaxCatchUpBytes;
@@ -245,7 +241,7 @@ api::ReplyBody Service::Serve(const api::ChainCall& call) const {
       return api::Answer{Code::kCompacted, WordsOfPrunedBlocks(*durable_), part.base, {}, 0};
     }
     if (!kept.ok()) {
-      return ErrorAnswer(kept.status());
+      return api::AnswerOf(kept.status());
     }
     part.blocks = {kept.value()};
   } else if (call.first <= last && disk_lags && call.first > on_disk) {
@@ -254,7 +250,7 @@ api::ReplyBody Service::Serve(const api::ChainCall& call) const {
     auto blocks = ledger().ReadRange(call.first, disk_lags ? std::min(last, on_disk) : last,
                                      kMaxCatchUpBlocks, kMaxCatchUpBytes);
     if (!blocks.ok()) {
-      return ErrorAnswer(blocks.status());  // damage starts the repair (Ledger::damage)
+      return api::AnswerOf(blocks.status());  // damage starts the repair (Ledger::damage)
     }
     part.blocks = std::move(blocks).value();
   }
@@ -268,12 +264,12 @@ api::ReplyBody Service::Serve(const api::ChainCall& call) const {
 
 api::ReplyBody Service::Serve(const api::FaultCall& call) const {
   const Result<std::string> done = hooks_.fault(call);
-  return done.ok() ? api::ReplyBody(api::FaultDone{done.value()}) : ErrorAnswer(done.status());
+  return done.ok() ? api::ReplyBody(api::FaultDone{done.value()}) : api::AnswerOf(done.status());
 }
 
 api::ReplyBody Service::Serve(const api::ReloadCall& /*call*/) const {
   const Result<api::FaultDone> done = hooks_.reload();
-  return done.ok() ? api::ReplyBody(done.value()) : ErrorAnswer(done.status());
+  return done.ok() ? api::ReplyBody(done.value()) : api::AnswerOf(done.status());
 }
 
 api::ReplyBody Service::Serve(const api::TraceCall& call) const { return hooks_.trace(call); }
