@@ -156,6 +156,9 @@ class PrunedArchive(PrunedCase, ProcessTest):
             self.fails(3, "--archive", "receipt", *what)
             stage.ok("receipt", *what, "--archive", self.archive, "-o", receipt)
             self.assertIn("early", self.ok("prove", "verify", receipt, *self.key).text)
+        # Clients of 0.4 and 0.5 find "--archive" in the node's message before they add this hint.
+        at = ("--at", str(early["revision"]))
+        self.fails(3, "With --archive, name SLOT:INDEX", "receipt", "--of", "early", *at)
 
         full, made = self.back_up("full")
         rest, _ = self.back_up("rest", "--after", self.archive)

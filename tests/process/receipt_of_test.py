@@ -57,3 +57,11 @@ class ReceiptOf(ProcessTest):
             self.assertEqual((proven.json["slot"], proven.json["index"]), (slot, index), (key, at))
         for words, code in (("--of plain", 3), ("--of plain --at 0", 2), ("3 --at 2", 2)):
             self.assertEqual(cluster.cairn("receipt", *words.split()).code, code, words)
+
+    def test_a_key_that_looks_like_an_option_gets_no_advice_about_archives(self):
+        cluster = self.make_cluster(1).form()
+        at = cluster.put("k", "v")["revision"]
+        done = cluster.cairn("receipt", "--of", "a --archive", "--at", str(at))
+        self.assertEqual(done.code, 3, done)
+        self.assertIn("has no version", done.err)
+        self.assertNotIn("SLOT:INDEX", done.err)

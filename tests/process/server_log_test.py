@@ -1,6 +1,7 @@
 """What a server says in its log, to signals, and on a terminal beside what a person types."""
 
 import fcntl
+import json
 import os
 import pty
 import re
@@ -356,3 +357,22 @@ class ServerTerminal(ProcessTest):
         terminal.type("quit\r")
         terminal.sees(r"stops cleanly")
         self.assertEqual(terminal.process.wait(PATIENCE), 0)
+
+
+class JsonLog(ProcessTest):
+    def test_peer_is_the_node_that_a_line_is_about_and_not_a_part_of_its_text(self):
+        cluster = self.make_cluster(2)
+        cluster.server_words = ("--log", "json")
+        config = cluster.config.with_name("node 7.toml")
+        config.write_text(cluster.config.read_text())
+        cluster[1].start(config=config)
+        cluster.start(2)
+        cluster[1].says("the cluster key is")
+        cluster[1].signal(signal.SIGHUP)
+        cluster[1].says("reloaded")
+        cluster.kill(2)
+        cluster[1].says("node 2 is silent")
+        lines = [json.loads(line) for line in cluster[1].log().splitlines()]
+        for text, peer in (("node 2 is silent", 2), ("node 7.toml", None)):
+            peers = {line.get("peer") for line in lines if text in line["message"]}
+            self.assertEqual(peers, {peer}, text)
