@@ -234,7 +234,7 @@ void Put(const api::StatusReport& from, wire::Reply& reply, BlockLoan& /*loan*/)
     to->add_notes(note);
   }
   // All codes share one field, because released clients limit the number of fields in a message.
-  if (!from.notes.empty()) {
+  if (!from.notes.empty() || !from.coded_notes.empty()) {
     Writer coded;
     for (const auto& [code, text] : from.coded_notes) {
       coded.U8(static_cast<std::uint8_t>(code)).String(text);

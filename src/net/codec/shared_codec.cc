@@ -249,7 +249,7 @@ void Fill(const api::Answer& from, wire::Answer* to) {
   to->set_leader(from.leader);
   to->set_revision(from.revision);
   to->set_refusal(static_cast<std::uint32_t>(from.refusal));
-  if (!from.message.empty()) {
+  if (!from.message.empty() || from.reason != Reason::kNone) {
     to->set_reason(static_cast<std::uint32_t>(from.reason));
   }
 }

@@ -66,7 +66,7 @@ class RandomMessages {
     answer.value = Bytes(50);
     answer.leader = Node();
     answer.refusal = api::ChangeRefusal::kLast;
-    answer.reason = answer.message.empty() ? Reason::kNone : Reason::kNeedsVersion;
+    answer.reason = Reason::kNeedsVersion;
     return answer;
   }
   /// A chain of blocks, as in adopted logs and in catch-up.
