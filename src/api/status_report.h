@@ -135,7 +135,7 @@ enum class NoteCode : std::uint8_t {
   kSlowDisk = 8,
   kFullDisk = 9,
   // Other conditions.
-  kNoProofs = 10,
+  kLostProofs = 10,
   kErasing = 11,  ///< Pruned values are being erased. The list of files changes with the progress.
   kLeftovers = 12,  ///< Some files may keep pruned values.
 };

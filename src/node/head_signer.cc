@@ -172,7 +172,7 @@ void HeadSigner::ListNotes(api::StatusReport* report) const {
     report->notes.push_back("THE STATES DIFFER: " + mismatch.message);
   }
   if (heads.lost()) {
-    report->AddNote(api::NoteCode::kNoProofs, api::Describe(*heads.lost()));
+    report->AddNote(api::NoteCode::kLostProofs, api::Describe(*heads.lost()));
   }
   if (heads.ProofsAreLong()) {
     report->notes.push_back(heads.LongProofsWarning());

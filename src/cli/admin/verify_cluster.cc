@@ -74,7 +74,7 @@ class Comparison {
   }
 
   void NoteLostProofs(const api::CodedNotes& notes) {
-    if (const auto note = notes.find(api::NoteCode::kNoProofs); note != notes.end()) {
+    if (const auto note = notes.find(api::NoteCode::kLostProofs); note != notes.end()) {
       proofs_ = Status::Integrity(note->second);
     }
   }

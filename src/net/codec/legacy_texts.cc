@@ -19,7 +19,7 @@ constexpr LegacyNote kLegacyNotes[] = {
     {api::NoteCode::kCrashAfter, "dies after"},
     {api::NoteCode::kSlowDisk, "", "(slowDisk 0 ends it)"},
     {api::NoteCode::kFullDisk, "", "(fullDisk off ends it)"},
-    {api::NoteCode::kNoProofs, "NO PROOFS: "},
+    {api::NoteCode::kLostProofs, "NO PROOFS: "},
     {api::NoteCode::kErasing, "is erasing pruned values from "},
     {api::NoteCode::kLeftovers, "may still have pruned values in "}};
 

@@ -92,7 +92,7 @@ TEST(LegacyTextsTest, NotesOfReleasedNodesGetTheirCode) {
         {NoteCode::kCrashAfter, "dies after its next commit (crash off ends it)"},
         {NoteCode::kSlowDisk, "each commit takes 9 ms longer (slowDisk 0 ends it)"},
         {NoteCode::kFullDisk, "treats its disk as full (fullDisk off ends it)"},
-        {NoteCode::kNoProofs, "NO PROOFS: a receipt needs 2 of the 3 keys that verifiers know"},
+        {NoteCode::kLostProofs, "NO PROOFS: a receipt needs 2 of the 3 keys that verifiers know"},
         // Only 0.5:
         {NoteCode::kCrashBefore, "dies before it commits write 3 (crash off ends it)"},
         // Only 0.2:
