@@ -69,11 +69,13 @@ struct LostProofs {
   friend bool operator==(const LostProofs&, const LostProofs&) = default;
 };
 
-/// The sentence begins so, which is how programs find it among the notes of a status.
+/// The beginning of the note about lost proofs. Clients of 0.3 to 0.5 match it.
 inline constexpr std::string_view kNoProofs = "NO PROOFS: ";
 
 [[nodiscard]] std::string Describe(const LostProofs& lost);
 [[nodiscard]] std::string Describe(const FullDisks& full);
 [[nodiscard]] std::string Describe(const Situation& situation);
+/// Returns the other node that the situation is about, or 0 if there is none or several.
+[[nodiscard]] NodeId PeerOf(const Situation& situation);
 
 }  // namespace cairn::api

@@ -11,6 +11,7 @@
 #include "base/common/fatal.h"
 #include "base/common/limits.h"
 #include "base/system/clock.h"
+#include "base/system/log_peer.h"
 #include "base/text/text.h"
 #include "core/chain/block_format.h"
 #include "core/engine/shares.h"
@@ -300,7 +301,7 @@ api::StatusReport Node::Report() const {
   report.verified = memory_watch_.scrub().verified();
   report.sessions = machine().session_count();
   report.longest_turn = longest_turn_;
-  report.notes = Notes();
+  AddNotes(&report);
   checkpointer_.Describe(&report);
   if (driver_.stops().paused()) {
     // What the node knew when it was paused no longer describes the cluster.
@@ -336,6 +337,7 @@ Result<std::string> Node::ChangeLink(bool cut, NodeId a, NodeId b) {
   }
   const std::string link =
       "the link between node " + std::to_string(self_) + " and node " + std::to_string(peer);
+  const system::LogPeer about{peer};
   if (cut) {
     peers_->FailLink(peer);
     spdlog::warn("{} is cut, in both directions", link);
@@ -363,6 +365,9 @@ Result<std::string> Node::Stop(const api::FaultCall& call) {
     return done;
   }
   std::string words = "node " + std::to_string(self_) + ": " + done.value();
+  const system::LogPeer about{call.kind != api::FaultCall::Kind::kDelay ? 0
+                              : call.b != 0                             ? call.b
+                                            : OnlyNode(peers_->peers())};
   spdlog::warn("injected fault: {}", done.value());
   return words;
 }
@@ -393,6 +398,7 @@ std::string Node::Reconnect(const std::vector<NodeId>& leave_out) {
             text::NodesText(cut) + (cut.size() == 1 ? " stays" : " stay") +
             " cut until fixLink restores " + (cut.size() == 1 ? "it" : "them");
   }
+  const system::LogPeer about{OnlyNode(reached), OnlyNode(leave_out), OnlyNode(cut)};
   spdlog::info(done);
   return done;
 }
@@ -404,6 +410,7 @@ void Node::SayWhoIsSilent() {
     const bool expected = is_member && node != self_ && members.Find(node) != nullptr &&
                           !peers_->IsCut(node) && std::ranges::count(left_out_, node) == 0;
     const bool hears = expected && replica_.Hears(node);
+    const system::LogPeer about{node};
     if (!expected || !formed_) {
       watch_.Forget(node);
     } else if (const auto news = watch_.Look(node, hears, replica_now_)) {
@@ -439,6 +446,7 @@ void Node::SayWhatChanged() {
   changed_(status);
   recovery_.Poll(status, replica_now_);
   if (situation_news_.Look(status, replica_now_)) {
+    const system::LogPeer about{status.words_peer};
     spdlog::info(status.words);
   }
   news_.Look({.status = status,
@@ -487,8 +495,9 @@ void Node::CheckClusterKey() {
   key_checked_ = true;
 }
 
-std::vector<std::string> Node::Notes() const {
-  std::vector<std::string> notes = driver_.stops().Notes();
+void Node::AddNotes(api::StatusReport* report) const {
+  driver_.stops().AddNotes(report);
+  std::vector<std::string>& notes = report->notes;
   if (memory_watch_.scrub().passes() == 0) {
     notes.push_back(fmt::format("verifies the blocks from before its start: {} of {}",
                                 memory_watch_.scrub().verified(), memory_watch_.scrub().all()));
@@ -497,7 +506,7 @@ std::vector<std::string> Node::Notes() const {
     notes.push_back(
         fmt::format("builds the history for proofs: {} of {} blocks", made.size, made.all));
   }
-  signer_.ListNotes(&notes);
+  signer_.ListNotes(report);
   for (const NodeId node : one_way_.nodes()) {
     notes.push_back(WordsOfOneWay(node));
   }
@@ -519,7 +528,6 @@ std::vector<std::string> Node::Notes() const {
         "the longest turn of its loop took {} ms of processor time; the target is {} ms",
         (longest_turn_ + 999) / 1000, kLongTurn / 1000));
   }
-  return notes;
 }
 
 void Node::Measure(const api::ReplicaStatus& status) {

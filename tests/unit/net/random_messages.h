@@ -66,6 +66,7 @@ class RandomMessages {
     answer.value = Bytes(50);
     answer.leader = Node();
     answer.refusal = api::ChangeRefusal::kLast;
+    answer.reason = Reason::kNeedsVersion;
     return answer;
   }
   /// A chain of blocks, as in adopted logs and in catch-up.
@@ -253,6 +254,7 @@ class RandomMessages {
     report.sessions = Wide();
     report.longest_turn = Wide();
     report.notes = {Bytes(40), Bytes(20)};
+    report.AddNote(api::NoteCode::kErasing, Bytes(20));
     report.formed = AnyHash();
     report.backup_age = AnySlot();
     report.backup_slot = AnySlot();
@@ -372,7 +374,7 @@ inline std::vector<std::string> Fields(const std::vector<BlockPtr>& blocks) {
   return encoded;
 }
 inline auto Fields(const api::Answer& m) {
-  return std::tie(m.code, m.message, m.slot, m.value, m.leader, m.revision, m.refusal);
+  return std::tie(m.code, m.message, m.slot, m.value, m.leader, m.revision, m.refusal, m.reason);
 }
 inline auto Fields(const paxos::Heartbeat& m) {
   return std::tie(m.promised, m.leading, m.satisfied, m.heard, m.accepted, m.tip, m.decided, m.full,
@@ -471,7 +473,7 @@ inline auto Fields(const api::StatusReport& m) {
                          m.notes, m.formed, m.cluster_key, m.signers, r.base, r.installs, r.parts,
                          r.parts_here, r.lost_parts, r.policy, r.pending, r.agreed, r.pending_bytes,
                          r.base_bytes, r.pruning_waits, m.disk, m.differed, r.voters, r.removed,
-                         m.listens, m.members, m.differences);
+                         m.listens, m.members, m.differences, m.coded_notes);
 }
 inline auto Fields(const api::ChainPart& m) {
   return std::make_tuple(m.tip, m.decided, Fields(m.blocks));
