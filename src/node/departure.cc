@@ -2,7 +2,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "base/system/log_peer.h"
+#include "base/system/log_context.h"
 
 namespace cairn::node {
 namespace {

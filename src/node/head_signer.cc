@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/system/clock.h"
-#include "base/system/log_peer.h"
+#include "base/system/log_context.h"
 #include "core/chain/head.h"
 #include "storage/directory/signing_seed.h"
 #include "storage/files/quarantine.h"
@@ -143,6 +143,7 @@ void HeadSigner::SayWhoIsTheCluster() {
   }
   if (cluster_key_ != heads.origin()) {
     cluster_key_ = heads.origin();
+    const system::LogEmphasis dim(system::Emphasis::kDim);
     spdlog::info("the cluster key is {}: anyone who has it can verify proofs", cluster_key_);
   }
   const auto& mismatches = replica_->statements().mismatches();

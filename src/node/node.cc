@@ -11,7 +11,7 @@
 #include "base/common/fatal.h"
 #include "base/common/limits.h"
 #include "base/system/clock.h"
-#include "base/system/log_peer.h"
+#include "base/system/log_context.h"
 #include "base/text/text.h"
 #include "core/chain/block_format.h"
 #include "core/engine/shares.h"
@@ -481,6 +481,7 @@ void Node::LearnIdentity() {
   formed_ = block_1;
   peers_->SetFormed(*formed_);
   door_->SetFormed(*formed_);
+  const system::LogEmphasis dim(system::Emphasis::kDim);
   spdlog::info("belongs to the cluster \"{}\" whose block 1 is {}", cluster().name, formed_->Hex());
 }
 

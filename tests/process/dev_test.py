@@ -95,6 +95,14 @@ class Dev(ProcessTest):
         self.await_words(f"The cluster is ready. Open the page at {self.url}/")
         self.assertIn("the cluster key is", cluster.cairn("dev", "logs").text)
 
+    def test_a_line_of_the_log_belongs_to_the_node_of_its_label(self):
+        cluster = self.begin(MARK)
+        with open(cluster.directory / "dev.log", "a", encoding="utf-8") as log:
+            log.write("a remark about node 1\n")
+        lines = cluster.cairn("dev", "logs", "1").text
+        self.assertIn("node 1 info the cluster key is", lines)
+        self.assertNotIn("a remark", lines)
+
     def test_the_prompt_takes_lists_of_nodes(self):
         self.begin(MARK)
         self.answers("kill 1 x", '"x" is no node')

@@ -6,6 +6,7 @@ import shutil
 
 from harness.case import ProcessTest, report_of, steady_leader
 from harness.cluster import PROGRAM, clean_environment, wait_until
+from harness.ports import Ports
 from process.first_screen_test import Console
 from process.health_test import ask
 from process.newest_block_test import rot
@@ -107,6 +108,19 @@ class RestartLines(ProcessTest):
                 console.close()
             self.assertEqual(console.received.count(b"[1mrecovery "), 4 * is_styled)
             self.assertEqual(b"[2mlistens on" in console.received, is_styled)
+
+    def test_cairn_dev_shows_the_same_emphasis_and_keeps_it_out_of_its_log(self):
+        cluster = self.make_cluster(1).form()
+        cluster.kill()
+        ports = Ports(1)
+        self.addCleanup(ports.release)
+        console = Console(f"'{PROGRAM}' dev {cluster.directory} --port {ports[0]}",
+                          env=clean_environment(TERM="xterm"))
+        self.addCleanup(console.close)
+        console.wait("the last line", lambda screen: "recovery 4/4" in screen)
+        self.assertEqual(len(re.findall(rb"\[1m\S+ node 1 info recovery ", console.received)), 4)
+        self.assertRegex(console.received, rb"\[2m\S+ node 1 info listens on")
+        self.assertNotIn(b"\x1b", (cluster.directory / "dev.log").read_bytes())
 
 
 class TrueReports(ProcessTest):

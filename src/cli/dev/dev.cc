@@ -25,7 +25,7 @@
 #include "cli/dev/dev_page.h"
 #include "cli/dev/dev_site.h"
 #include "cli/render/colours.h"
-#include "cli/server/emphasis.h"
+#include "cli/server/log.h"
 #include "cli/shell/shell.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/line_editor.h"
@@ -46,14 +46,15 @@ class Screen {
   void Print(const std::string& text) {
     editor_.Beside([&] { std::cout << text << std::flush; });
   }
-  void PrintLine(NodeId node, const std::string& line) {
+  void PrintLine(NodeId node, std::string line) {
+    const std::string_view emphasis = TakeEmphasis(&line);
     // The log names its node; what its console prints does not.
     const std::string name = "node " + std::to_string(node);
-    const std::string words = line.find(name) == std::string::npos ? name + " " + line : line;
+    const std::string words = NodeOfLogLine(line) == node ? line : name + " " + line;
     if (const std::string copy = words + "\n"; log_.valid()) {
       [[maybe_unused]] const ssize_t written = ::write(log_.get(), copy.data(), copy.size());
     }
-    const std::string style = std::string(ColourOf(node)).append(EmphasisOfLine(line));
+    const std::string style = std::string(ColourOf(node)).append(emphasis);
     Print(coloured_ ? style + words + std::string(kNoColour) + "\n" : words + "\n");
   }
   terminal::LineEditor& editor() { return editor_; }

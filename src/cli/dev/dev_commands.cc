@@ -14,6 +14,7 @@
 #include "cli/dev/dev.h"
 #include "cli/dev/dev_orders.h"
 #include "cli/render/render.h"
+#include "cli/server/log.h"
 #include "cli/verb.h"
 #include "config/find_cluster_file.h"
 #include "config/running_dev.h"
@@ -61,15 +62,6 @@ Result<std::string> FindDevFolder(const DevOrderWords& words, const std::string&
   return is_none
              ? Status::Unavailable("no `cairn dev` is running; `cairn dev --background` starts one")
              : file.status();
-}
-
-/// Returns the node that a line of the log belongs to, or 0.
-NodeId NodeOfLogLine(std::string_view line) {
-  constexpr std::string_view kNode = "node ";
-  const std::size_t at = line.find(kNode);
-  const bool has_id = at != std::string_view::npos && at + kNode.size() < line.size();
-  const char digit = has_id ? line[at + kNode.size()] : '0';
-  return digit >= '1' && digit <= '9' ? static_cast<NodeId>(digit - '0') : 0;
 }
 
 /// Returns the path of the log. If the user names no folder and no `cairn dev` is running, prefers

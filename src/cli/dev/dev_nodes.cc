@@ -19,6 +19,7 @@
 #include <utility>
 
 #include "base/system/signal_name.h"
+#include "cli/server/log.h"
 #include "cli/server/server.h"
 
 namespace cairn::cli {
@@ -160,6 +161,7 @@ void DevNodes::Run(NodeId node) {
         }
       }
       last_line = PassOn(node, output[0]);
+      TakeEmphasis(&last_line);
       ::waitpid(pid, &status, 0);
     } else {
       ::close(input[1]);

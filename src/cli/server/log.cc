@@ -18,15 +18,19 @@
 #include <mutex>
 #include <utility>
 
-#include "base/system/log_peer.h"
+#include "base/system/log_context.h"
 #include "cli/render/colours.h"
-#include "cli/server/emphasis.h"
 #include "cli/server/json_log.h"
 #include "cli/server/patient_writer.h"
 
 namespace cairn::cli {
 namespace {
 
+using system::Emphasis;
+
+constexpr std::string_view kBold = "\033[1m";
+constexpr std::string_view kDim = "\033[2m";
+constexpr std::size_t kTimeBytes = std::string_view("2024-05-01T12:00:00.000Z ").size();
 constexpr const char* kPattern = "%Y-%m-%dT%H:%M:%S.%eZ %n %^%l%$ %v";
 
 std::atomic<terminal::LineEditor*> beside = nullptr;
@@ -59,8 +63,9 @@ using StandardError = spdlog::sinks::ansicolor_stderr_sink<spdlog::details::cons
 
 class Sink : public StandardError {
  public:
-  Sink(NodeId id, bool is_json)
-      : StandardError(spdlog::color_mode::automatic), emphasizes_(!is_json && should_color()) {
+  Sink(NodeId id, const LogStyle& style)
+      : StandardError(spdlog::color_mode::automatic),
+        emphasizes_(!style.json && (style.always_emphasizes || should_color())) {
     set_color(spdlog::level::trace, ColourOf(id));
     struct stat file{};
     if (::fstat(STDERR_FILENO, &file) != 0 || !S_ISREG(file.st_mode)) {
@@ -75,26 +80,31 @@ class Sink : public StandardError {
     if (message.level != spdlog::level::trace) {
       Remember(message);
     }
+    const bool is_styled = emphasizes_ && message.level == spdlog::level::info;
+    const Emphasis emphasis = is_styled ? system::LogEmphasis::current() : Emphasis::kNone;
     if (patient_ == nullptr) {
-      Write(message);
+      Write(message, emphasis);
       return;
     }
-    const auto write = [this, kept = spdlog::details::log_msg_buffer(message)](std::uint64_t lost) {
+    const auto write = [this, emphasis,
+                        kept = spdlog::details::log_msg_buffer(message)](std::uint64_t lost) {
       if (lost > 0) {
         const std::string words =
             std::to_string(lost) + " lines are missing here: the log was not read fast enough";
-        Write({kept.logger_name, spdlog::level::warn, words});
+        Write({kept.logger_name, spdlog::level::warn, words}, Emphasis::kNone);
       }
-      Write(kept);
+      Write(kept, emphasis);
     };
     patient_->Write(write, message.level != spdlog::level::trace);
   }
 
  private:
-  void Write(const spdlog::details::log_msg& message) {
+  void Write(const spdlog::details::log_msg& message, Emphasis emphasis) {
     spdlog::details::log_msg shown = message;
     const std::string_view text(message.payload.data(), message.payload.size());
-    std::string styled(emphasizes_ && message.level == spdlog::level::info ? EmphasisOf(text) : "");
+    std::string styled(emphasis == Emphasis::kBold  ? kBold
+                       : emphasis == Emphasis::kDim ? kDim
+                                                    : "");
     if (!styled.empty()) {
       shown.payload = styled.append(text).append(kNoColour);
     }
@@ -145,7 +155,7 @@ bool OpenAgain(int fd, const std::string& path) {
 
 void BeginLog(NodeId id, const LogStyle& style) {
   auto logger = std::make_shared<spdlog::logger>("node " + std::to_string(id),
-                                                 std::make_shared<Sink>(id, style.json));
+                                                 std::make_shared<Sink>(id, style));
   if (style.json) {
     logger->set_formatter(std::make_unique<JsonFormatter>(id, &state));
   } else {
@@ -153,6 +163,26 @@ void BeginLog(NodeId id, const LogStyle& style) {
   }
   logger->set_level(spdlog::level::from_str(style.level));
   spdlog::set_default_logger(std::move(logger));
+}
+
+std::string_view TakeEmphasis(std::string* line) {
+  for (const std::string_view escape : {kBold, kDim}) {
+    if (const std::size_t at = line->find(escape);
+        at != std::string::npos && line->ends_with(kNoColour)) {
+      line->erase(line->size() - kNoColour.size()).erase(at, escape.size());
+      return escape;
+    }
+  }
+  return "";
+}
+
+NodeId NodeOfLogLine(std::string_view line) {
+  constexpr std::string_view kLabel = "node ";
+  const bool has_time = line.size() > kTimeBytes && line.substr(kTimeBytes - 2, 2) == "Z ";
+  line.remove_prefix(has_time ? kTimeBytes : 0);
+  const char id =
+      line.starts_with(kLabel) && line.size() > kLabel.size() ? line[kLabel.size()] : '0';
+  return id >= '1' && id <= '9' ? static_cast<NodeId>(id - '0') : 0;
 }
 
 void NoteState(const api::ReplicaStatus& status) {

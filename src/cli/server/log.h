@@ -19,13 +19,19 @@ namespace cairn::cli {
 struct LogStyle {
   /// Each line is a JSON object: time level node message, and what the node knew when it wrote the
   /// line: ballot slot leader. `peer` is the other node that the line is about, if there is exactly one
-  /// (base/system/log_peer.h).
+  /// (base/system/log_context.h).
   bool json = false;
   std::string level = "trace";  ///< "trace", "info", "warning" or "error": this and all above.
+  /// Writes bold and dim lines also if the log is no terminal. The reader then calls TakeEmphasis.
+  bool always_emphasizes = false;
 };
 
 /// From now on spdlog's default logger writes the log of this node.
 void BeginLog(NodeId id, const LogStyle& style = {});
+/// Removes the escape sequences of a bold or dim line, and returns the sequence that begins that style.
+std::string_view TakeEmphasis(std::string* line);
+/// Returns the node whose label, such as "node 3", begins the line or follows its time; 0 if there is no label.
+[[nodiscard]] NodeId NodeOfLogLine(std::string_view line);
 /// Later lines carry this state in their JSON.
 void NoteState(const api::ReplicaStatus& status);
 /// Logs an event of a trace, with the event's time.

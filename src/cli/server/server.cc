@@ -17,7 +17,7 @@
 
 #include "base/common/check.h"
 #include "base/system/clock.h"
-#include "base/system/log_peer.h"
+#include "base/system/log_context.h"
 #include "base/system/signal_name.h"
 #include "base/text/text.h"
 #include "cli/server/console_channel.h"
@@ -339,6 +339,7 @@ void SayWhereItListens(const config::Cluster& cluster, NodeId id) {
     return name.find(':') == std::string::npos ? fmt::format("{}:{}", name, port)
                                                : fmt::format("[{}]:{}", name, port);
   };
+  const system::LogEmphasis dim(system::Emphasis::kDim);
   spdlog::info(
       "listens on {} for clients and {} for nodes{}{}{}{}", at(address, node.client_port),
       at(address, node.peer_port), address == node.host ? "" : ", as " + node.host,
@@ -402,7 +403,10 @@ int RunServer(const ServerCommand& command) {
     return Complain(cluster.status());
   }
   Signals signals;  // before any thread starts
-  BeginLog(command.id, command.log);
+  LogStyle style = command.log;
+  style.always_emphasizes =
+      std::getenv(kDevPort) != nullptr;  // `cairn dev` reads the log from a pipe.
+  BeginLog(command.id, style);
   if (!command.archive.empty()) {
     if (const Status writable = node::CheckArchive(command.archive); !writable.ok()) {
       return Complain(writable);

@@ -29,7 +29,7 @@ std::size_t RangeReplies::Send(const InboundCall& call, api::RangePart part) {
 }
 
 std::size_t RangeReplies::Refuse(const InboundCall& call, const Status& error) {
-  api::Answer answer{error.code(), error.message(), 0, {}};
+  api::Answer answer = api::AnswerOf(error);
   if (error.code() == Code::kCompacted) {
     answer.revision = kv::FirstReadable(*env_->machine, env_->storage->Base(),
                                         std::get<api::RangeCall>(call.body));

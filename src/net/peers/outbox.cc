@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/common/limits.h"
-#include "base/system/log_peer.h"
+#include "base/system/log_context.h"
 #include "net/peers/multipart.h"
 
 namespace cairn::net {

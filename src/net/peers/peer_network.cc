@@ -7,7 +7,7 @@
 #include <unordered_map>
 #include <utility>
 
-#include "base/system/log_peer.h"
+#include "base/system/log_context.h"
 #include "net/codec/sender.h"
 #include "net/peers/farewells.h"
 #include "net/peers/links.h"

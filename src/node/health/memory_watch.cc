@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "base/system/log_peer.h"
+#include "base/system/log_context.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/directory/identity.h"
 #include "storage/directory/open_or_salvage.h"

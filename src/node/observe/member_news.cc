@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/common/printable.h"
-#include "base/system/log_peer.h"
+#include "base/system/log_context.h"
 
 namespace cairn::node {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/common/limits.h"
-#include "base/system/log_peer.h"
+#include "base/system/log_context.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
 

@@ -7,7 +7,7 @@
 #include <set>
 #include <span>
 
-#include "base/system/log_peer.h"
+#include "base/system/log_context.h"
 #include "base/text/text.h"
 
 namespace cairn::node {
@@ -174,6 +174,7 @@ void RecoveryReport::Poll(const api::ReplicaStatus& status, Micros now) {
     step_ = has_caught_up ? Step::kDone : step_;
     return;
   }
+  const system::LogEmphasis bold(system::Emphasis::kBold);
   if (step_ == Step::kDisk) {
     spdlog::info("recovery 1/4: {}", HeldText(durable_));
     const system::LogPeer about{OnlyNode(durable_.start.repaired_by)};

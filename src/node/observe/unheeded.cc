@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/common/roster.h"
-#include "base/system/log_peer.h"
+#include "base/system/log_context.h"
 
 namespace cairn::node {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/common/return_if_error.h"
-#include "base/system/log_peer.h"
+#include "base/system/log_context.h"
 #include "base/text/text.h"
 #include "core/chain/block_format.h"
 #include "node/joined_key.h"
@@ -80,6 +80,7 @@ Status Join(node::DurableState* memory, const Founding& founding, const StartUpT
   }
   memory->joins = true;
   const system::LogPeer about{founding.from};
+  const system::LogEmphasis dim(system::Emphasis::kDim);
   talk.inform(fmt::format("joins the cluster whose block 1 is {}; node {} has it up to slot {}",
                           ShortHash(founding.formed), founding.from, founding.decided));
   return Status::Ok();
@@ -125,9 +126,12 @@ Result<node::DurableState> OpenDirectory(const std::string& path, const config::
   node::DurableState memory{std::move(directory).value(), nullptr, nullptr, nullptr, {}};
   memory.restart = talk.restart;
   memory.genesis = chain::ReadGenesis(genesis).value();
-  talk.inform(fmt::format("node {} of cluster \"{}\" (genesis {}), data in {}{}", self,
-                          cluster.name, ShortHash(genesis.hash), memory.directory.path(),
-                          memory.directory.created() ? ", new" : ""));
+  {
+    const system::LogEmphasis dim(system::Emphasis::kDim);
+    talk.inform(fmt::format("node {} of cluster \"{}\" (genesis {}), data in {}{}", self,
+                            cluster.name, ShortHash(genesis.hash), memory.directory.path(),
+                            memory.directory.created() ? ", new" : ""));
+  }
   if (Status joined = joins ? Join(&memory, founding.value(), talk) : Status::Ok(); !joined.ok()) {
     return joined;
   }

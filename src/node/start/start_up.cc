@@ -9,6 +9,7 @@
 #include "base/common/check.h"
 #include "base/common/return_if_error.h"
 #include "base/system/clock.h"
+#include "base/system/log_context.h"
 #include "core/chain/block_format.h"
 #include "core/kv/range.h"
 #include "core/replica/transfer/startup_transfer.h"
@@ -301,6 +302,7 @@ class Start {
     CountKeys();
     RestoreEra();
     CAIRN_RETURN_IF_ERROR(OpenHistory());
+    const system::LogEmphasis dim(system::Emphasis::kDim);
     talk_.inform(
         fmt::format("{} block{} verified, {} replayed in {:.2f} s; tip {} ({:.12}), decided {}",
                     head.tip - applied, head.tip - applied == 1 ? "" : "s",
