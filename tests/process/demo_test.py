@@ -22,10 +22,9 @@ class _CloneTest(unittest.TestCase):
 
     def setUp(self):
         self.clone = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for folder in ("build", "data", "scripts"):
+        for folder in ("build", "data"):
             (self.clone / folder).mkdir()
-        for script in ROOT.glob("scripts/*.sh"):
-            shutil.copy(script, self.clone / "scripts")
+        shutil.copytree(ROOT / "scripts", self.clone / "scripts")
         (self.clone / "scripts/build.sh").write_text("#!/bin/sh\n")
         (self.clone / "scripts/build.sh").chmod(0o755)
         (self.clone / "build/cairn").symlink_to(PROGRAM)
