@@ -11,7 +11,8 @@
 //       a quorum of the answers reaches. Until then it answers no call about leases and ends none.
 //   L4  A follower asks the leader for its ages: after an election, after a restart, and whenever its
 //       lease time has stood. They replace its own, except where L2 has renewed one since it asked. It
-//       asks again as soon as a heartbeat shows that the leader has heard it since the question.
+//       asks again as soon as a heartbeat shows that the leader has heard it since the question. Only
+//       after the loss of a large answer does it also wait, for pauses that double up to 10 s.
 //   L5  A node with all ages of the leader of ballot b covers b. In L3, if a node has vouched for
 //       keep-alives only below b, the answer of a node that covers b stands for its own.
 //   L6  A node knows no age when it starts, and none until the chain has admitted its incarnation (R7).
