@@ -99,7 +99,7 @@ for file in tests/acceptance/*.py; do
     *) part shared "acceptance-$name" "scripts/acceptance.sh $name" ;;
   esac
 done
-part shared upgrade-last-release "scripts/acceptance.sh upgrade --only 875e0355"
+part shared upgrade-last-release "scripts/acceptance.sh upgrade --only last"
 part shared upgrade-client-0.1 "scripts/acceptance.sh upgrade --only 605a1b4"
 part shared short-crash-loop "scripts/crash_loop.sh 50"
 part shared drills "scripts/drill.sh all"

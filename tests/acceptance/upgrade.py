@@ -86,7 +86,7 @@ class Release(typing.NamedTuple):
 
 
 WITH_OLD_NODES = (its_nodes_on_new_directories, story(RoundTrip))
-RELEASES = {
+RELEASES = {  # The newest release comes first.
     "875e0355": Release("--release-0.5", 5, {
         4: (its_client_across_the_upgrade, *WITH_OLD_NODES),
         5: (its_client_with_new_nodes, *WITH_OLD_NODES)}, proves_changes=True),
@@ -97,6 +97,7 @@ RELEASES = {
                                            story(Growth, keys=False), story(Growth))}),
     "605a1b4": Release("--oldest", 1, {None: (its_client_without_keys,)}),
 }
+LAST = next(iter(RELEASES))
 
 
 def passes(programs, release, version, part):
@@ -124,7 +125,8 @@ def executable(path):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.partition("\npackages:")[0])
-    parser.add_argument("--only", choices=RELEASES, help="test only this release")
+    parser.add_argument("--only", choices=RELEASES, type=lambda name: LAST if name == "last" else name,
+                        help="test only this release; `last` means the newest")
     parser.add_argument("--new", type=executable, metavar="BINARY", default=PROGRAM,
                         help="today's binary (else $CAIRN_PROGRAM, else build/cairn)")
     for commit, release in RELEASES.items():
