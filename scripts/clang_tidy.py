@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs clang-tidy over the program's sources and the new C++ files in tests/, several at a time, and only
+"""Runs clang-tidy over cairn's sources and the new C++ files in tests/, several at a time, and only
 over what has changed. The test files of TESTS_BASE are exempt, also after a move.
 
 The sources are joined into one file for each job, because most of the time would go into headers that

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Measures what proofs cost: sizes in a history of a million blocks, receipts a second from one node,
-# and the time of `put --receipt` and `prove verify`. Prints a Markdown table with the goals. It takes
+# and the time of `put --receipt` and `prove verify`. Prints a Markdown table. It takes
 # half a minute. On a busy machine, compare the processor time.
 set -euo pipefail
 # shellcheck source-path=SCRIPTDIR source=lib/lib.sh

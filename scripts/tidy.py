@@ -32,7 +32,7 @@ SINGLE_FILES = ("src/verifiers/cairn_verify.py",)
 SPREAD_CLASSES = ("src/core/replica Replica", "storage/ledger Ledger", "storage/state State")
 
 # The layers, from the top down, as in src/README.md. Each folder lists its subfolders from the top down,
-# too, with "." for its own files. An include points down; folders that share a place can't include each
+# too, with "." for its own files. An include points down; folders of one rank can't include each
 # other. A file belongs to the deepest folder that is named here.
 LAYERS = (
     {"src/cli": (".", "server", "offline", "load render", "terminal")},
@@ -46,10 +46,10 @@ LAYERS = (
     {"src/api": ("ops json", ".")},
     {"src/base": ("keys", "text system", "common")},
 )
-# Folder -> its layer, its top folder, and its place within that folder.
-PLACES = {f"{top}/{name}".removesuffix("/."): (layer, top, place)
-          for layer, tops in enumerate(LAYERS) for top, places in tops.items()
-          for place, names in enumerate(places) for name in names.split()}
+# Folder -> its layer, its top folder, and its rank within that folder.
+RANKS = {f"{top}/{name}".removesuffix("/."): (layer, top, rank)
+          for layer, tops in enumerate(LAYERS) for top, ranks in tops.items()
+          for rank, names in enumerate(ranks) for name in names.split()}
 
 # Pure code includes only pure code.
 PURE = ("src/formats/", "src/core/", "src/api/", "src/base/common/", "src/base/text/")
@@ -60,12 +60,12 @@ ALLOWED_HEADERS = {
 }
 IMPURE_HEADERS = re.compile(
     r"(chrono|thread|mutex|shared_mutex|condition_variable|future|semaphore|iostream|fstream|ostream"
-    r"|barrier|latch|stop_token|pthread\.h|filesystem|random|ctime|time\.h|cstdio|stdio\.h|unistd\.h|fcntl\.h|poll\.h|netdb\.h"
+    r"|barrier|latch|stop_token|csignal|(pthread|sched|signal)\.h|filesystem|random|ctime|time\.h|cstdio|stdio\.h|unistd\.h|fcntl\.h|poll\.h|netdb\.h"
     r"|(sys|net|netinet|arpa|linux)/.*)$"
 )
 
 # Package, the headers that betray it, where it may be used, and in at most how many files a folder.
-# A place is a file or a folder. A folder of PLACES does not stand for the other folders of PLACES below it.
+# A place is a file or a folder. A folder of RANKS does not stand for the other folders of RANKS below it.
 PACKAGES = (
     ("RocksDB", re.compile(r"rocksdb/"), ("storage",), None),
     ("xxHash", re.compile(r"xxhash\.h"), ("storage", "src/formats/backup"), 1),
@@ -106,9 +106,9 @@ def lines_of(root, path):
 def folder_of(path):
     """src/net/wire for src/net/wire/tcp.cc: the deepest folder that has a layer, else its own."""
     folder = path.rsplit("/", 1)[0]
-    while folder not in PLACES and "/" in folder:
+    while folder not in RANKS and "/" in folder:
         folder = folder.rsplit("/", 1)[0]
-    return folder if folder in PLACES else path.rsplit("/", 1)[0]
+    return folder if folder in RANKS else path.rsplit("/", 1)[0]
 
 
 def source_of(include):
@@ -119,7 +119,7 @@ def source_of(include):
 def target_of(include):
     """The folder that a root-relative include leads to, or None."""
     folder = folder_of(source_of(include)) if "/" in include else None
-    return folder if folder in PLACES else None
+    return folder if folder in RANKS else None
 
 
 def includes_of(root, path):
@@ -141,7 +141,7 @@ def is_codec(path):
 
 
 def allowed_at(name, places, path):
-    if not any(place in (path, folder_of(path)) or (place not in PLACES and path.startswith(place + "/"))
+    if not any(place in (path, folder_of(path)) or (place not in RANKS and path.startswith(place + "/"))
                for place in places):
         return f"{name} is used only in {' and '.join(places)}"
     if name == "Protobuf" and path.startswith("src/net/") and not is_codec(path):
@@ -153,15 +153,15 @@ def allowed_at(name, places, path):
 
 def check_layer(path, quoted, include):
     folder = folder_of(path)
-    if folder not in PLACES:
+    if folder not in RANKS:
         return f"the folder {folder} has no layer: name it in scripts/tidy.py"
     target = target_of(include)
     if target is None:
         if quoted:
             return f'"{include}" is not root-relative, such as "base/common/types.h"'
         return None
-    (layer, top, place), (to_layer, to_top, to_place) = PLACES[folder], PLACES[target]
-    if target != folder and not (to_place > place if to_top == top else to_layer > layer):
+    (layer, top, rank), (to_layer, to_top, to_rank) = RANKS[folder], RANKS[target]
+    if target != folder and not (to_rank > rank if to_top == top else to_layer > layer):
         return f"{folder} must not include {target}: includes point down only"
     return None
 

@@ -66,8 +66,8 @@ struct ReplicaStatus {
   /// This node if its disk is full, and all voters with full disks if the cluster refuses writes for that
   /// reason. Only the node's own ports get this field.
   std::vector<NodeId> out_of_space = {};
-  NodeId words_peer =
-      0;  ///< The other node that `words` is about, or 0. Only the node's own log gets it.
+  /// The other node that `words` is about, or 0. Only the node's own log gets this field.
+  NodeId situation_peer = 0;
 };
 
 /// What a node last heard of a peer that it is connected with.

@@ -446,7 +446,7 @@ void Node::SayWhatChanged() {
   changed_(status);
   recovery_.Poll(status, replica_now_);
   if (situation_news_.Look(status, replica_now_)) {
-    const system::LogPeer about{status.words_peer};
+    const system::LogPeer about{status.situation_peer};
     spdlog::info(status.words);
   }
   news_.Look({.status = status,

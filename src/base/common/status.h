@@ -36,9 +36,8 @@ enum class Reason : std::uint8_t {
   kNone = 0,
   kUpgradeRefused = 1,  ///< kUnavailable: the leader has refused an upgrade, and proposed nothing.
   kNeedsVersion = 2,    ///< kUsage: the request needs a higher cluster version.
-  kNeedsArchive =
-      3,  ///< kCompacted: the block is pruned, but an archive can supply it for a receipt.
-  kWriteTimedOut = 4,  ///< The client has given up on a write. Nodes do not send this value.
+  kNeedsArchive = 3,    ///< kCompacted: only an archive can supply the receipt's block.
+  kWriteTimedOut = 4,   ///< The client has given up on a write. Nodes do not send this value.
 };
 
 /// "ok", "other", "usage", "not_found", "condition_failed", "unavailable", "unknown_outcome",

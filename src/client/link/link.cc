@@ -64,8 +64,8 @@ void Link::RefuseAsTooNew(std::uint64_t id, ClusterVersion needed) {
       needed);
   // The node may run another program by now: then the write is sent again, after another Hello.
   greeted_ = environment_->now() < welcomed_at_ + kWelcomeHolds;
-  const Code code = greeted_ ? why.code() : Code::kUnavailable;
-  unsent_.push_back({id, api::Answer{code, why.message(), 0, {}, 0}, node(), view_->formed});
+  unsent_.push_back({id, api::AnswerOf(greeted_ ? why : Status::Unavailable(why.message())), node(),
+                     view_->formed});
 }
 
 std::optional<api::ClientReply> Link::Receive(Micros until) {

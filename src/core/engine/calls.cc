@@ -49,7 +49,7 @@ bool LeadsToRecentReads(const InboundCall& call) {
 void Calls::Take(InboundCall&& call) {
   Clients& clients = *env_->clients;
   if ((NeedsAMember(call.body) && replica_->removed() != 0) ||
-      (call.may_be_astray && AwaitsALeader(call.body))) {
+      (call.cluster_unconfirmed && AwaitsALeader(call.body))) {
     clients.Reply(
         call.address,
         api::Answer{Code::kUnavailable, replica_->Report().words, 0, {}, replica_->LeaderHint()});

@@ -19,14 +19,15 @@ namespace cairn::engine {
 /// The return address of a reply, which the engine keeps until it answers the call. Only the
 /// implementation of Clients interprets its fields.
 struct ReturnAddress {
-  std::size_t door = 0;  ///< Of several doors, which one (node/door/doors.h).
+  std::size_t port = 0;  ///< The index of the port at which the call arrived (node/door/doors.h).
   std::uint64_t connection = 0;
   std::uint64_t call_id = 0;
   bool delimited = false;   ///< The client's socket needs an empty frame before the reply.
   std::size_t bytes = 0;    ///< Size of the call, as counted for its connection.
   std::size_t awaited = 0;  ///< Size that is reserved for the reply.
-  bool old_client = false;  ///< It speaks version 2 of cairn's protocol.
-  ClusterVersion speaks = kNewestVersion;  ///< The greatest cluster version that the client reads.
+  bool old_client = false;  ///< The client uses version 2 of cairn's protocol.
+  /// The highest cluster version that the client supports.
+  ClusterVersion max_version = kNewestVersion;
   /// Set for the transaction of an older client: whether its branches `then` and `otherwise` write.
   std::optional<std::pair<bool, bool>> txn_writes = {};
   /// The operation that the client has sent, if a failed condition means that its append is refused.
@@ -36,14 +37,14 @@ struct ReturnAddress {
 struct InboundCall {
   ReturnAddress address;
   api::CallBody body;
-  /// Who asks; null: the links have no keys, and everybody may do everything.
+  /// The authenticated client. It is null if the cluster has no keys, and then every call is allowed.
   std::shared_ptr<const api::Caller> caller = nullptr;
-  std::string remote = {};  ///< The caller's IP address, for people; only set with a caller.
+  std::string remote = {};  ///< The caller's IP address, for messages; only set with a caller.
   /// A write or a change of the members is answered once this node has applied it, so that a stale read here sees it. A node that
   /// can't apply it in time sends the same answer nevertheless.
   bool awaits_apply = false;
-  /// The client names a block 1, and the node does not know its own yet: it may be of another cluster.
-  bool may_be_astray = false;
+  /// The client names a block 1, but the node can't yet confirm that the client means this cluster.
+  bool cluster_unconfirmed = false;
   /// Whether replaced values in a range need their time and author. Only the version index has those.
   bool needs_authors = true;
   /// The reply crosses no network as it is, so lists and events may come in parts of kLargePartBytes.

@@ -10,7 +10,7 @@ namespace cairn::engine {
 namespace {
 
 auto CallIdOfWatch(const ReturnAddress& address) {
-  return std::tuple(address.door, address.connection, address.call_id);
+  return std::tuple(address.port, address.connection, address.call_id);
 }
 
 }  // namespace

@@ -44,7 +44,7 @@ class WaitingWatches {
 
  private:
   using Id = std::pair<Micros, std::uint64_t>;                           // deadline, serial number
-  using CallId = std::tuple<std::size_t, std::uint64_t, std::uint64_t>;  // door, connection, call
+  using CallId = std::tuple<std::size_t, std::uint64_t, std::uint64_t>;  // port, connection, call
   class RangeTree;
 
   InboundCall Take(Id id);

@@ -142,7 +142,7 @@ api::ReplicaStatus Replica::Report() const {
   } else {
     const api::Situation situation = Assess();
     status.words = api::Describe(situation);
-    status.words_peer = api::PeerOf(situation);
+    status.situation_peer = api::PeerOf(situation);
   }
   return status;
 }

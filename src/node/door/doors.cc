@@ -56,7 +56,7 @@ std::optional<InboundCall> Doors::Next() {
     const std::size_t at = next_;
     next_ = (next_ + 1) % doors_.size();
     if (std::optional<InboundCall> call = doors_[at]->Next()) {
-      call->address.door = at;
+      call->address.port = at;
       return call;
     }
   }
@@ -64,11 +64,11 @@ std::optional<InboundCall> Doors::Next() {
 }
 
 void Doors::Reply(const ReturnAddress& to, const api::ReplyBody& body) {
-  doors_[to.door]->Reply(to, body);
+  doors_[to.port]->Reply(to, body);
 }
 
 void Doors::ReplyWithRange(const ReturnAddress& to, api::RangePart&& part) {
-  doors_[to.door]->ReplyWithRange(to, std::move(part));
+  doors_[to.port]->ReplyWithRange(to, std::move(part));
 }
 
 void Doors::SetCallers(Callers callers, bool plain_links) {
@@ -104,19 +104,19 @@ void Doors::ListInterrupted(std::vector<ReturnAddress>* calls) {
     std::size_t next = calls->size();
     doors_[at]->ListInterrupted(calls);
     for (; next < calls->size(); ++next) {
-      (*calls)[next].door = at;
+      (*calls)[next].port = at;
     }
   }
 }
 
-bool Doors::CanReply(const ReturnAddress& to) const { return doors_[to.door]->CanReply(to); }
+bool Doors::CanReply(const ReturnAddress& to) const { return doors_[to.port]->CanReply(to); }
 
 void Doors::ReserveReply(ReturnAddress* to, std::size_t bytes) {
-  doors_[to->door]->ReserveReply(to, bytes);
+  doors_[to->port]->ReserveReply(to, bytes);
 }
 
 void Doors::Defer(InboundCall call) {
-  const std::size_t door = call.address.door;
+  const std::size_t door = call.address.port;
   doors_[door]->Defer(std::move(call));
 }
 

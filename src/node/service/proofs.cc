@@ -276,7 +276,7 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
   }
   replica::Heads& heads = replica_->heads();
   const bool renews = AwaitsRenewal(waiting);
-  const ClusterVersion speaks = waiting.from.speaks;
+  const ClusterVersion speaks = waiting.from.max_version;
   if (!heads.CanConvince(speaks)) {
     door_->Reply(waiting.from, api::Answer{Code::kUsage, kTooOldForProofs, 0, {}, 0});
     return true;
@@ -339,8 +339,8 @@ Result<chain::Archive> Proofs::ReadArchive(ClusterVersion speaks) {
 }
 
 Result<chain::Proof> Proofs::Prove(const api::HeadCall& call, const Waiting& waiting) {
-  const replica::GatheredHead& head = replica_->heads().newest(waiting.from.speaks);
-  const Result<chain::Archive> archive = ReadArchive(waiting.from.speaks);
+  const replica::GatheredHead& head = replica_->heads().newest(waiting.from.max_version);
+  const Result<chain::Archive> archive = ReadArchive(waiting.from.max_version);
   const Result<BlockPtr> block = durable_->ledger->Read(head.size - 1);
   if (!archive.ok() || !block.ok()) {
     return archive.ok() ? Status::Unavailable(block.status().message()) : archive.status();
@@ -350,8 +350,8 @@ Result<chain::Proof> Proofs::Prove(const api::HeadCall& call, const Waiting& wai
 
 Result<chain::Proof> Proofs::Prove(const api::ReceiptCall& call, Waiting& waiting) {
   const api::Caller* const caller = waiting.caller.get();
-  const std::string& head = replica_->heads().newest(waiting.from.speaks).note;
-  const Result<chain::Archive> archive = ReadArchive(waiting.from.speaks);
+  const std::string& head = replica_->heads().newest(waiting.from.max_version).note;
+  const Result<chain::Archive> archive = ReadArchive(waiting.from.max_version);
   if (archive.ok() && !call.header.empty()) {
     chain::Proof block;
     block.header = call.header;
@@ -388,7 +388,7 @@ Result<chain::Proof> Proofs::Prove(const api::ReceiptCall& call, Waiting& waitin
                           "\": a receipt needs permission to read all of its keys");
   }
   if (place.value() < requests.size()) {
-    const Status readable = CheckReadable(requests[place.value()], call, waiting.from.speaks);
+    const Status readable = CheckReadable(requests[place.value()], call, waiting.from.max_version);
     if (!readable.ok()) {
       return readable;
     }

@@ -180,7 +180,7 @@ void ClientDoor::OpenFrame() {
     return;
   }
   said_.old_client = opened->version == net::kOldClientVersion;
-  said_.speaks = opened->speaks;
+  said_.max_version = opened->speaks;
   may_be_astray_ = opened->cluster.formed && !membership_.cluster.formed;
   Status allowed = net::ClientAllowed(opened.value(), membership_);
   if (allowed.ok() && decoder_.left() == 0) {
@@ -208,7 +208,7 @@ std::optional<InboundCall> ClientDoor::TakeCall() {
   }
   ReturnAddress client = AddressOf(call.id);
   client.bytes = BytesOf(call.body.value());
-  if (client.speaks < kSecondVersion) {
+  if (client.max_version < kSecondVersion) {
     client.txn_writes = WritingBranches(call.body.value());
   }
   Account& account = accounts_[client.connection];
@@ -222,7 +222,7 @@ std::optional<InboundCall> ClientDoor::TakeCall() {
   taken->address = client;
   taken->body = std::move(call.body).value();
   taken->caller = caller_;
-  taken->may_be_astray = may_be_astray_;
+  taken->cluster_unconfirmed = may_be_astray_;
   if (caller_ != nullptr) {
     taken->remote = remote_;
   }

@@ -114,13 +114,13 @@ std::optional<std::pair<bool, bool>> WritingBranches(const api::CallBody& body) 
 }
 
 std::optional<api::ReplyBody> InOlderTerms(const ReturnAddress& to, const api::ReplyBody& body) {
-  if (to.speaks >= kFourthVersion) {  // Version 5 adds no kind of request.
+  if (to.max_version >= kFourthVersion) {  // Version 5 adds no kind of request.
     return std::nullopt;
   }
   if (const auto* const blocks = std::get_if<api::ChainPart>(&body)) {
-    return OlderChain(*blocks, to.speaks);
+    return OlderChain(*blocks, to.max_version);
   }
-  if (to.speaks >= kSecondVersion) {
+  if (to.max_version >= kSecondVersion) {
     return std::nullopt;
   }
   if (const auto* const range = std::get_if<api::RangePart>(&body)) {

@@ -59,7 +59,7 @@ TEST_F(WaitingWatchesTest, ASpanIncludesItsFirstAndItsLastKey) {
 TEST_F(WaitingWatchesTest, AWatchIsReturnedOnceAndWithItsKeys) {
   Add(1, "a", "b", 10);
   EXPECT_TRUE(watches_.TakeDue(9).empty());
-  EXPECT_TRUE(watches_.TakeCall({.door = 1, .call_id = 1}).empty());
+  EXPECT_TRUE(watches_.TakeCall({.port = 1, .call_id = 1}).empty());
   EXPECT_TRUE(watches_.TakeCall({.connection = 1, .call_id = 1}).empty());
   const WaitingWatches::Calls due = watches_.TakeDue(10);
   ASSERT_EQ(due.size(), 1U);

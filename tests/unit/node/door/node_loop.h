@@ -72,7 +72,7 @@ class NodeLoop {
         continue;
       }
       for (const ReturnAddress& one : hurried) {
-        if (one.door == call.address.door && one.call_id == call.address.call_id) {
+        if (one.port == call.address.port && one.call_id == call.address.call_id) {
           range->wait_ms = 0;
         }
       }

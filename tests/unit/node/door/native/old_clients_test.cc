@@ -27,9 +27,10 @@ TEST(OldClientsTest, TheChainEndsBeforeABlockWithAnAuthor) {
 TEST(OldClientsTest, TheRecordsOfPruningAreHiddenBelowVersionThree) {
   const api::ChainPart part{.blocks = {chain::Seal(2, {}, 0, {RetainRequest({}), SkipRequest(7)})}};
   const auto shown = [&part](ClusterVersion speaks) {
-    return std::get<api::ChainPart>(InOlderTerms({.speaks = speaks}, part).value()).blocks.at(0);
+    return std::get<api::ChainPart>(InOlderTerms({.max_version = speaks}, part).value())
+        .blocks.at(0);
   };
-  EXPECT_FALSE(InOlderTerms({.speaks = kNewestVersion}, part));
+  EXPECT_FALSE(InOlderTerms({.max_version = kNewestVersion}, part));
   EXPECT_EQ(shown(kThirdVersion)->requests, part.blocks[0]->requests);
   const BlockPtr block = shown(kSecondVersion);
   EXPECT_EQ(block->requests.at(0).op, Op::kHidden);
@@ -38,7 +39,7 @@ TEST(OldClientsTest, TheRecordsOfPruningAreHiddenBelowVersionThree) {
 
 TEST(OldClientsTest, AClientOfVersionFourSeesTheUpgradeToVersionFive) {
   const api::ChainPart part{.blocks = {chain::Seal(2, {}, 0, {VersionRequest(kFifthVersion)})}};
-  EXPECT_FALSE(InOlderTerms({.speaks = kFourthVersion}, part));
+  EXPECT_FALSE(InOlderTerms({.max_version = kFourthVersion}, part));
 }
 
 class FirstVersionClientTest : public ::testing::Test {
@@ -47,7 +48,7 @@ class FirstVersionClientTest : public ::testing::Test {
     return std::get<api::Answer>(InOlderTerms(to_, body).value());
   }
 
-  ReturnAddress to_{.speaks = kFirstVersion};
+  ReturnAddress to_{.max_version = kFirstVersion};
   api::Entry small_{.key = "small", .value = std::string(kMaxValueBytesAtFirst, 'v')};
   api::Entry large_{.key = "large", .value = std::string(kMaxValueBytesAtFirst + 1, 'v')};
 };
