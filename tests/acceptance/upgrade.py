@@ -125,7 +125,8 @@ def executable(path):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.partition("\npackages:")[0])
-    parser.add_argument("--only", choices=RELEASES, type=lambda name: LAST if name == "last" else name,
+    parser.add_argument("--only", choices=RELEASES,
+                        type=lambda name: LAST if name == "last" else name,
                         help="test only this release; `last` means the newest")
     parser.add_argument("--new", type=executable, metavar="BINARY", default=PROGRAM,
                         help="today's binary (else $CAIRN_PROGRAM, else build/cairn)")
