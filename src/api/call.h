@@ -64,6 +64,10 @@ struct FaultCall {
     kFullDisk = 15,
     kFreeDisk = 16,
     kWipe = 17,
+    // Faults of the client ports (node/faults/client_faults.h).
+    kCutClients = 18,
+    kBreakWatches = 19,
+    kIntercept = 20,
   };
   Kind kind = Kind::kFailLink;
   NodeId a = 0;          ///< Links only: one end, the node that is called.
@@ -71,6 +75,7 @@ struct FaultCall {
   std::uint32_t ms = 0;  ///< kDelay and kSlowDisk; 0 ends them.
   /// A crash waits for the commit that holds this write of a client, counted from 1. 0: the next commit.
   std::uint32_t write = 0;
+  std::string interception = {};  ///< kIntercept: encoded as in api/interception.h.
 };
 
 /// The cluster file has changed: the node reads its keys and clients again. The reply is FaultDone.
@@ -174,6 +179,7 @@ using AccessRules = std::map<std::string, Hash>;
 struct FaultDone {
   std::string words;
   AccessRules access = {};  ///< Set after a ReloadCall, except by releases up to 0.4.0.
+  std::string calls = {};   ///< Set after kIntercept: encoded as in api/interception.h.
 };
 
 /// A file that proves something without a node.

@@ -33,7 +33,7 @@ Driver::Driver(replica::Replica* replica, storage::Ledger* ledger, net::PeerNetw
       peers_(peers),
       door_(door),
       hooks_(std::move(hooks)),
-      stops_(peers, hooks_.on_send),
+      stops_(peers, door, hooks_.on_send),
       background_(ledger),
       heartbeat_during_sync_([this] { RepeatBeats(); }) {}
 

@@ -16,6 +16,7 @@
 #include "node/door/doors.h"
 #include "node/door/etcd/etcd_door.h"
 #include "node/door/http/http_door.h"
+#include "node/faults/client_faults.h"
 
 namespace cairn::node {
 namespace {
@@ -139,6 +140,10 @@ std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
                                       limits.etcd};
     doors.push_back(std::make_unique<door::EtcdDoor>(
         EtcdFactsOf(cluster, self, directory, metrics, of_etcd), place, warn));
+  }
+  if (cluster.allow_faults) {
+    return std::make_unique<ClientFaults>(std::move(doors), memory.machine.get(),
+                                          surroundings.is_crash_test);
   }
   return doors.size() == 1 ? std::move(doors.front())
                            : std::make_unique<door::Doors>(std::move(doors));

@@ -27,6 +27,7 @@ struct Surroundings {
   std::function<void(const api::ReplicaStatus&)> changed = [](const api::ReplicaStatus&) {};
   std::uint16_t dev_port = 0;   ///< Where `cairn dev` serves the page; 0: it does not run.
   std::string dev_listen = {};  ///< Where `cairn dev --listen` opens the HTTP and etcd ports.
+  bool is_crash_test = false;   ///< `cairn crashtest` has started the node.
   ClusterVersion forms = kNewestVersion;  ///< The greatest cluster version of a new cluster.
   std::uint64_t checkpoint_bytes =
       0;                     ///< The least bytes of blocks between checkpoints; 0: the default.
@@ -42,6 +43,7 @@ struct Surroundings {
                                                            const Hash& cluster);
 
 /// Returns all doors of the node as one: the given one, and those whose ports are in the cluster file.
+/// The result is a ClientFaults if the cluster allows faults.
 [[nodiscard]] std::unique_ptr<door::Door> AddHttpDoors(
     std::unique_ptr<door::Door> door, const config::Cluster& cluster, NodeId self,
     const DurableState& memory, const std::shared_ptr<CertificateWatch>& certificates,

@@ -44,7 +44,8 @@ void Call::Take(api::ReplyBody reply) {
     reply_ = api::Answer{Code::kOther, "the node gave an answer of another kind", 0, {}};
     answer = &std::get<api::Answer>(reply_);
   }
-  if (failed && !api::Transmissions(false).Settles(*answer)) {
+  if (failed && answer->reason != Reason::kInjectedFault &&
+      !api::Transmissions(false).Settles(*answer)) {
     phase_ = Phase::kRefused;
   } else {
     End(answer == nullptr ? Status() : answer->status());

@@ -147,6 +147,9 @@ void Write::Take(api::ReplyBody reply) {
   } else {
     phase_ = Phase::kRefused;
   }
+  if (answer_.reason == Reason::kInjectedFault) {
+    Cancel();
+  }
 }
 
 void Write::Cancel() {

@@ -1,141 +1,348 @@
 #include "cli/crashtest/crash_run.h"
 
-#include <sys/stat.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
-#include <charconv>
+#include <climits>
 #include <cstdlib>
-#include <fstream>
+#include <filesystem>
+#include <functional>
+#include <optional>
 #include <utility>
 
 #include "base/system/clock.h"
-#include "cli/admin/wait_conditions.h"
+#include "base/text/text.h"
+#include "cli/crashtest/test_cluster.h"
 #include "cli/dev/background.h"
-#include "cli/dev/dev_file.h"
-#include "cli/dev/dev_nodes.h"
 #include "cli/locks/end_signal.h"
 #include "cli/locks/supervised_command.h"
-#include "client/admin.h"
-#include "client/link/acquaintance.h"
-#include "node/faults/write_countdown.h"
 
 namespace cairn::cli {
 namespace {
 
-constexpr NodeId kTestNode = 1;
-constexpr Micros kTestNodeTimeout = 60 * kSecond;
-constexpr useconds_t kRunPollInterval = 5'000;
+using Action = api::Interception::Action;
 
-Result<config::Cluster> WriteTestClusterFile(const std::string& path, HeldPorts* ports) {
-  config::Cluster file;
-  file.path = path;
-  file.name = "cairn";
-  file.allow_faults = true;
-  const Status chosen = ChooseFreePorts(&file.nodes.emplace_back(PlannedNode(kTestNode)), ports);
-  const Status written = chosen.ok() ? RewriteDevFile(file, "") : chosen;
-  return written.ok() ? config::LoadCluster(path) : written;
+constexpr useconds_t kRunPollInterval = 3'000;
+/// Longer than any wait of a run.
+constexpr Micros kNoLimit = 7 * 24 * 3600 * kSecond;
+constexpr Micros kMarkTimeout = 120 * kSecond;
+/// Names an empty folder for the command's own files. A mark is a file beside it, which the run deletes.
+constexpr char kRunDirVariable[] = "CAIRN_RUN_DIR";
+
+std::string MarkFile(const std::string& run_dir, bool begins) {
+  return run_dir + (begins ? ".begin" : ".end");
 }
 
-/// Directs the command's clients to this cluster, and removes credentials that are meant for another.
-void ExportTestCluster(const config::Cluster& cluster) {
-  const config::NodeAddress& node = cluster.nodes.front();
-  const std::string host = "http://" + node.host + ":";
-  ::setenv("CAIRN_CONFIG", cluster.path.c_str(), 1);
-  ::setenv("CAIRN_HTTP_URL", (host + std::to_string(node.http_port)).c_str(), 1);
-  ::setenv("ETCDCTL_ENDPOINTS", (host + std::to_string(node.etcd_port)).c_str(), 1);
-  for (const char* name :
-       {"CAIRN_KEY", "CAIRN_CLUSTER_KEY", "ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY",
-        "ETCDCTL_USER", "ETCDCTL_PASSWORD", "ETCDCTL_DISCOVERY_SRV"}) {
-    ::unsetenv(name);
+bool IsPresent(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
+
+/// After the first failure, or an interruption, all further steps do nothing.
+class FaultRun {
+ public:
+  FaultRun(const RunOptions& options, const CrashPoint& point, bool only_cuts, std::string folder)
+      : options_(options), point_(point), folder_(std::move(folder)) {
+    run_.only_cuts = only_cuts;
   }
-}
 
-void NoteLoggedWrite(const std::string& line, CrashRun* run) {
-  constexpr std::string_view kPrefix = node::WriteCountdown::kLinePrefix;
-  if (const std::size_t at = line.find(kPrefix); at != std::string::npos) {
-    std::from_chars(line.data() + at + kPrefix.size(), line.data() + line.size(), run->writes);
-    run->last_write = line.substr(line.find(": ", at) + 2);
-  }
-}
-
-Status CheckTestNodeRuns(DevNodes* nodes) {
-  const std::map<NodeId, std::string> ended = nodes->Ended();
-  return ended.empty() ? Status::Ok()
-                       : Status::Other("the node ended unexpectedly, after logging: " +
-                                       ended.begin()->second);
-}
-
-Status StartAndArm(const config::Cluster& cluster, DevNodes* nodes, CrashPoint point) {
-  using Kind = api::FaultCall::Kind;
-  if (Status started = nodes->Start(kTestNode); !started.ok()) {
-    return started;
-  }
-  client::Client client(cluster, {.timeout = kTestNodeTimeout}, client::RealEnvironment(cluster));
-  const Status ready = Await(&client, {.signs = true}, kTestNodeTimeout, [nodes] {
-                         return CheckTestNodeRuns(nodes);
-                       }).status;
-  const api::FaultCall crash{
-      .kind = point.is_after ? Kind::kCrashAfterCommit : Kind::kCrashBeforeCommit,
-      .write = point.write};
-  return ready.ok() ? client::Command(client, kTestNode, crash).status() : ready;
-}
-
-/// Waits for the command's end, and restarts the node once it has crashed at `point`.
-Status AttendCrashRun(const SupervisedCommand& command, DevNodes* nodes, CrashPoint point,
-                      CrashRun* run) {
-  Status status;
-  bool has_restarted = false;
-  while (!(run->exit_code = command.TakeExitCode())) {
-    status = CheckTestNodeRuns(nodes);
-    // The thread that reads the log sets `writes`, and has finished if the node has ended.
-    if (!status.ok() && run->writes == point.write && !std::exchange(has_restarted, true)) {
-      status = nodes->Start(kTestNode);
+  CrashRun Execute() && {
+    const Micros began = system::MonotonicNow();
+    std::error_code ignored;
+    std::filesystem::remove_all(folder_, ignored);
+    status_ = storage::MakeDirectories(run_dir_);
+    ::setenv(kRunDirVariable, run_dir_.c_str(), 1);
+    Try([this] { return cluster_.Start(folder_, options_.etcd_port); });
+    run_.setup_exit_code = RunShell(options_.setup, kSetupOutput);
+    if (run_.setup_exit_code == 0) {
+      RunCommand();
+      run_.check_exit_code = RunShell(options_.check, kCheckOutput);
     }
-    if (!status.ok() || command.interruption() != 0) {
-      command.SetDeadline(system::MonotonicNow());
+    run_.code = status_.code();
+    run_.message = status_.message();
+    run_.took = system::MonotonicNow() - began;
+    return std::move(run_);
+  }
+
+ private:
+  void Try(const std::function<Status()>& step) { status_ = status_.ok() ? step() : status_; }
+  void Poll() {
+    Try([this] { return cluster_.Poll(); });
+  }
+  std::map<api::LeaseId, std::uint32_t> Leases() {
+    std::map<api::LeaseId, std::uint32_t> leases;
+    Try([&] {
+      auto listed = cluster_.Leases();
+      leases = listed.ok() ? listed.value() : leases;
+      return listed.status();
+    });
+    return leases;
+  }
+
+  void StartProcess(const std::vector<std::string>& words, const char* output_name) {
+    Try([&] {
+      const storage::FileDescriptor output = OpenDevLog(folder_ + output_name);
+      if (!output.valid()) {
+        return storage::SystemError("create", folder_ + output_name, errno);
+      }
+      deadline_ = system::MonotonicNow() + options_.timeout;
+      const auto started = SupervisedCommand::Start(words, deadline_, kSecond, output.get());
+      process_ = started.ok() ? std::optional(started.value()) : std::nullopt;
+      return started.status();
+    });
+  }
+
+  /// Polls the node, the running process, its marks and the signals once.
+  void Tick() {
+    const bool has_begin = IsPresent(MarkFile(run_dir_, true));
+    has_end_ = IsPresent(MarkFile(run_dir_, false));
+    Poll();  // It logs all calls from before these marks.
+    if (has_end_ && !is_injecting_) {
+      TakeMark(false);
     }
-    ::usleep(kRunPollInterval);
+    if (has_begin) {
+      TakeMark(true);
+    }
+    const std::optional<int> code = process_ ? process_->TakeExitCode() : std::nullopt;
+    if ((process_ ? process_->interruption() : TakeEnd()) != 0) {
+      status_ = Status::Other("interrupted");
+    }
+    if (code) {
+      exit_code_ = process_->overdue() ? kNoExitCode : *code;
+      process_.reset();
+    } else if (process_ && !status_.ok()) {
+      process_->SetDeadline(system::MonotonicNow());
+    }
   }
-  run->interruption = command.interruption();
-  if (command.overdue()) {
-    run->exit_code.reset();
+
+  void TakeMark(bool begins) {
+    if (counts_marks_) {
+      ++run_.marks;
+      run_.are_marks_in_order = run_.are_marks_in_order && begins != cluster_.is_marked;
+      cluster_.is_marked = begins;
+    }
+    ::unlink(MarkFile(run_dir_, begins).c_str());
   }
-  return status;
-}
+
+  void PollUntil(const std::function<bool()>& is_done) {
+    for (Tick(); !is_done() && (status_.ok() || process_); Tick()) {
+      ::usleep(kRunPollInterval);
+    }
+  }
+  int AwaitProcess() {
+    PollUntil([this] { return !process_; });
+    return exit_code_;
+  }
+  /// Returns early if `is_done`, or if the command has ended or reached --end. Returns false in the latter cases.
+  bool Wait(Micros time, const std::function<bool()>& is_done = nullptr) {
+    const Micros until = system::MonotonicNow() + time;
+    PollUntil([&] {
+      return !process_ || has_end_ || system::MonotonicNow() >= until || (is_done && is_done());
+    });
+    return process_ && !has_end_;
+  }
+
+  int RunShell(const std::string& command, const char* output_name) {
+    if (command.empty()) {
+      return 0;
+    }
+    StartProcess({"sh", "-c", command}, output_name);
+    return AwaitProcess();
+  }
+
+  void RunCommand() {
+    setup_leases_ = Leases();
+    const bool by_identity = !point_.identity.empty();
+    Poll();
+    cluster_.ResetLog(/*is_logging=*/true);
+    plan().kind = RowOf(point_.fault).kind;
+    plan().number = by_identity ? point_.occurrence : point_.number;
+    plan().identity = point_.identity;
+    plan().prefix = options_.prefix;
+    Poll();
+    counts_marks_ = true;
+    StartProcess(options_.command, kCommandOutput);
+    PollUntil([this] { return !process_ || cluster_.breakpoint(); });
+    if (process_) {
+      const Micros began = system::MonotonicNow();
+      process_->SetDeadline(began + kNoLimit);
+      is_injecting_ = true;
+      run_.point = *cluster_.breakpoint();
+      run_.skipped = WhyNotApplicable();
+      run_.is_reached = run_.skipped.empty();
+      if (run_.is_reached) {
+        Inject();
+      }
+      is_injecting_ = false;
+      if (process_) {
+        process_->SetDeadline(deadline_ + (system::MonotonicNow() - began));
+      }
+    }
+    plan() = {.action = Action::kServe, .prefix = options_.prefix, .received = plan().received};
+    run_.exit_code = AwaitProcess();
+    Poll();
+    counts_marks_ = false;
+    run_.calls = std::move(cluster_.calls());
+    cluster_.ResetLog(/*is_logging=*/false);
+  }
+
+  [[nodiscard]] api::Interception& plan() { return cluster_.plan; }
+  [[nodiscard]] LoggedCall& held_call() { return cluster_.calls().at(run_.point); }
+
+  std::string WhyNotApplicable() {
+    const Fault fault = point_.fault;
+    const std::uint32_t lease = held_call().shortest_lease;
+    if ((point_.needs_marks || run_.marks > 0) && !held_call().is_marked) {
+      return "the call came outside --begin and --end";
+    }
+    if (fault == Fault::kLease && lease * kSecond > options_.timeout) {
+      return fmt::format("the lease's TTL of {} s exceeds --timeout", lease);
+    }
+    const bool needs_watch = fault == Fault::kWatch || fault == Fault::kCompact;
+    if (needs_watch) {
+      Wait(options_.settle / 2, [this] { return cluster_.has_watch(); });
+    }
+    return fault == Fault::kLease && lease == 0                  ? "no lease existed"
+           : needs_watch && !cluster_.has_watch()                ? "no watch was open"
+           : fault == Fault::kStale && !held_call().may_be_stale ? "the read can't be stale"
+                                                                 : "";
+  }
+
+  /// Lets the held call go on, and waits until the engine has answered it.
+  void Release(Action action) {
+    plan().action = action;
+    PollUntil([this] { return !held_call().outcome.empty(); });
+  }
+
+  void Inject() {
+    switch (point_.fault) {
+      case Fault::kBefore:
+        return CrashNode();
+      case Fault::kAfter:
+        LoseReply();
+        return run_.only_cuts ? CutClients() : CrashNode();
+      case Fault::kKill:
+        LoseReply();
+        return KillCommand();
+      case Fault::kLease:
+        return ExpireLeases();
+      case Fault::kWatch:
+      case Fault::kCompact:
+        return BreakWatches();
+      case Fault::kLateWatch:
+        Wait(options_.settle / 2);
+        return cluster_.AddNote("the delayed watch starts now");
+      case Fault::kOutage:
+        plan().refuses_calls = true;
+        Release(Action::kServe);
+        Wait(kOutageTime);
+        return cluster_.AddNote("the outage ends");
+      case Fault::kStale:
+        return Release(Action::kServeStale);
+    }
+  }
+
+  void LoseReply() {
+    Release(Action::kHoldReply);
+    held_call().outcome += "; the reply was lost";
+  }
+
+  void CrashNode() {
+    cluster_.AddNote("the node crashes, and restarts");
+    Try([this] { return cluster_.Crash(); });
+  }
+
+  void CutClients() {
+    cluster_.AddNote("the connections are cut");
+    Try([this] { return cluster_.CutClients(); });
+  }
+
+  void KillCommand() {
+    if (process_) {
+      process_->Kill();
+    }
+    AwaitProcess();
+    Try([this] { return cluster_.CutClients(); });
+    plan().action = Action::kServe;
+    Poll();
+    for (const auto& lease : Leases()) {
+      if (!setup_leases_.contains(lease.first)) {
+        Try([&] { return cluster_.Revoke(lease.first); });
+      }
+    }
+    ::unlink(MarkFile(run_dir_, false).c_str());
+    cluster_.AddNote("the command is killed, its leases are revoked, and it runs again");
+    StartProcess(options_.command, kCommandOutput);
+  }
+
+  void ExpireLeases() {
+    plan().holds_keep_alives = true;
+    auto held = Leases();
+    Poll();
+    std::erase_if(held,
+                  [this](const auto& lease) { return lease.second * kSecond > options_.timeout; });
+    const auto have_expired = [&] {
+      return std::ranges::none_of(Leases(),
+                                  [&](const auto& lease) { return held.contains(lease.first); });
+    };
+    if (Wait(2 * options_.timeout + 10 * kSecond, have_expired)) {
+      cluster_.AddNote("the leases have expired");
+      plan().holds_keep_alives = false;
+      Wait(options_.settle);
+    }
+    cluster_.AddNote(fmt::format("write {} is served now", held_call().number));
+    Release(Action::kServe);
+  }
+
+  void BreakWatches() {
+    cluster_.AddNote("all watches break");
+    plan().breaks_watches = true;
+    Release(Action::kServe);
+    if (Wait(options_.settle / 2) && point_.fault == Fault::kCompact) {
+      Try([this] { return cluster_.Compact(); });
+    }
+    cluster_.AddNote("watches can start again");
+  }
+
+  const RunOptions& options_;
+  const CrashPoint& point_;
+  const std::string folder_;
+  const std::string run_dir_ = folder_ + "/files";
+  TestCluster cluster_;
+  std::map<api::LeaseId, std::uint32_t> setup_leases_;
+  std::optional<SupervisedCommand> process_;
+  Micros deadline_ = 0;
+  int exit_code_ = 0;  // Of the last process.
+  bool counts_marks_ = false;
+  bool has_end_ = false;  // An --end is waiting.
+  bool is_injecting_ = false;
+  Status status_;
+  CrashRun run_;
+};
 
 }  // namespace
 
-Result<CrashRun> RunWithCrash(const std::vector<std::string>& command, CrashPoint point,
-                              Micros timeout, const std::string& folder) {
-  const storage::FileDescriptor output = ::mkdir(folder.c_str(), 0700) == 0
-                                             ? OpenDevLog(folder + kCrashRunOutput)
-                                             : storage::FileDescriptor();
-  if (!output.valid()) {
-    return storage::SystemError("create", folder + kCrashRunOutput, errno);
+CrashRun RunWithFault(const RunOptions& options, const CrashPoint& point, bool only_cuts,
+                      const std::string& folder) {
+  return FaultRun(options, point, only_cuts, folder).Execute();
+}
+
+Status SendMark(bool begins) {
+  const char* const run_dir = std::getenv(kRunDirVariable);
+  if (run_dir == nullptr || !IsPresent(run_dir)) {
+    return Status::Ok();
   }
-  HeldPorts ports;
-  const Result<config::Cluster> cluster = WriteTestClusterFile(folder + "/cluster.toml", &ports);
-  if (!cluster.ok()) {
-    return cluster.status();
+  const std::string mark = MarkFile(run_dir, begins);
+  if (!OpenDevLog(mark).valid()) {
+    return storage::SystemError("create", mark, errno);
   }
-  ExportTestCluster(cluster.value());
-  CrashRun run;
-  std::ofstream log(folder + "/node.log");
-  DevNodes nodes(cluster->path, 0, "", [&](NodeId, const std::string& line) {
-    log << line << std::endl;
-    NoteLoggedWrite(line, &run);
-  });
-  Status status = StartAndArm(cluster.value(), &nodes, point);
-  run.interruption = TakeEnd();
-  if (status.ok() && run.interruption == 0) {
-    const auto child =
-        SupervisedCommand::Start(command, system::MonotonicNow() + timeout, kSecond, output.get());
-    status = child.ok() ? AttendCrashRun(child.value(), &nodes, point, &run) : child.status();
+  for (const Micros until = system::MonotonicNow() + kMarkTimeout; IsPresent(mark);) {
+    if (system::MonotonicNow() >= until) {
+      return Status::Unavailable("no crash test is running in " + text::Quote(run_dir, PATH_MAX) +
+                                 "; unset " + kRunDirVariable);
+    }
+    ::usleep(kRunPollInterval);
   }
-  nodes.Stop();
-  client::Acquaintance(cluster.value(), system::StateDirectory("clusters")).Forget();
-  return status.ok() || run.interruption != 0 ? Result<CrashRun>(run) : status;
+  return Status::Ok();
 }
 
 }  // namespace cairn::cli

@@ -1,6 +1,7 @@
 #include "cli/crashtest/crashtest.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -9,82 +10,71 @@
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <ostream>
 #include <utility>
 
-#include "base/system/progress.h"
 #include "base/text/text.h"
-#include "cli/crashtest/crash_run.h"
+#include "cli/crashtest/crash_report.h"
+#include "cli/crashtest/point_runner.h"
 #include "cli/locks/end_signal.h"
 #include "cli/locks/lease_verbs.h"
 #include "cli/locks/supervised_command.h"
-#include "cli/offline/new_cluster_words.h"
-#include "cli/terminal/command_line.h"
-#include "node/faults/write_countdown.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {
 namespace {
 
-constexpr std::uint32_t kMaxCountedWrites = node::WriteCountdown::kMaxWrites;
-constexpr std::uint32_t kMaxTestedWrites = 100;
-constexpr double kDefaultRunSeconds = 60;
+constexpr std::uint32_t kMaxCountedWrites = 1'000'000;
 
 struct CrashtestOptions {
-  std::vector<std::string> command;
+  RunOptions run;
+  std::string faults = "before,after";
   std::optional<std::string> point;
-  double seconds = kDefaultRunSeconds;
+  std::string call;
+  std::optional<double> timeout;
+  std::optional<double> settle;
+  std::string junit;
+  std::uint32_t jobs = 1;
   bool json = false;
+  bool begin = false;
+  bool end = false;
 };
 
-Result<std::vector<CrashPoint>> ParseCrashPoint(const std::string& word) {
-  const std::size_t colon = word.find(':');
-  const std::uint64_t write =
-      terminal::ParseNumber(word.substr(0, colon), kMaxCountedWrites).value_or(0);
-  const std::string side = word.substr(colon + 1);
-  if (write == 0 || (side != "before" && side != "after")) {
-    return Status::Usage(
-        text::Quote(word) +
-        " is not a crash point; name a write and a side, as in 1:before or 2:after");
-  }
-  return std::vector{CrashPoint{static_cast<std::uint32_t>(write), side == "after"}};
+std::string Plural(std::size_t count, const char* one, const char* many) {
+  return fmt::format("{} {}", count, count == 1 ? one : many);
 }
 
-/// Returns both points of each write, or of an even sample that includes the first and the last write.
-std::vector<CrashPoint> ChooseCrashPoints(std::uint32_t writes) {
-  const std::uint32_t chosen = std::min(writes, kMaxTestedWrites);
-  std::vector<CrashPoint> points;
-  for (std::uint32_t i = 0; i < chosen; ++i) {
-    const std::uint32_t write = 1 + i * (writes - 1) / std::max(chosen - 1, 1U);
-    points.push_back({write, false});
-    points.push_back({write, true});
-  }
-  return points;
+void Discard(const std::string& folder) {
+  std::error_code ignored;
+  std::filesystem::remove_all(folder, ignored);
 }
 
-std::string RepeatCommand(const CrashtestOptions& options, CrashPoint point) {
-  std::string line = fmt::format("cairn crashtest --point {}:{}", point.write, point.side());
-  line += options.seconds == kDefaultRunSeconds ? " --"
-                                                : fmt::format(" --timeout {} --", options.seconds);
-  for (const std::string& word : options.command) {
-    line += " " + (word.empty() ? "''" : offline::ShellWord(word));
+/// Returns a usage error that ends with the output in this file of the folder. Deletes the folder if there is none.
+Status ProblemWithOutput(const std::string& problem, const std::string& folder, const char* file) {
+  const std::string lines = LastLinesOf(folder + file);
+  if (lines.empty()) {
+    Discard(folder);
+    return Status::Usage(problem);
   }
-  return line;
+  return Status::Usage(problem + "\n" + lines + "its output is in " + folder + file);
 }
 
-/// Returns the result of a run: its name in JSON, and its text.
-std::pair<std::string, std::string> JudgeCrashRun(const CrashRun& run, CrashPoint point) {
-  if (!run.exit_code) {
-    return {"timed_out", "TIMED OUT"};
+std::string DurationText(const std::vector<CrashPoint>& points, const CrashtestOptions& options,
+                         Micros one_run) {
+  const RunOptions& run = options.run;
+  Micros all = 0;
+  for (const CrashPoint& point : points) {
+    const Fault fault = point.fault;
+    const Micros lease = point.lease_seconds * kSecond;
+    all += one_run * (fault == Fault::kAfter || fault == Fault::kKill ? 2 : 1);
+    all += fault == Fault::kOutage                                ? kOutageTime
+           : fault == Fault::kLease && lease <= run.timeout       ? lease + run.settle
+           : fault >= Fault::kWatch && fault <= Fault::kLateWatch ? run.settle / 2
+                                                                  : 0;
   }
-  if (run.writes < point.write) {
-    return {"not_reached", fmt::format("NOT REACHED (exit {} after {} write{})", *run.exit_code,
-                                       run.writes, run.writes == 1 ? "" : "s")};
-  }
-  if (*run.exit_code != 0) {
-    return {"failed", fmt::format("FAILED (exit {})", *run.exit_code)};
-  }
-  return {"passed", "ok"};
+  const Micros seconds = all / std::min<std::size_t>(options.jobs, points.size()) / kSecond + 1;
+  return seconds < 90 ? fmt::format("{} s", seconds) : fmt::format("{} min", (seconds + 30) / 60);
 }
 
 class Crashtest {
@@ -95,25 +85,58 @@ class Crashtest {
   /// Returns the exit code. After Ctrl-C it ends the process by that signal, so that a calling script stops too.
   int Main() {
     CatchEnd();
-    const Status status = TestAll();
+    std::signal(SIGCHLD, SIG_DFL);  // If it is ignored, exit codes are lost.
+    Status status = Prepare();
+    status = status.ok() ? TestAll() : status;
     ::rmdir(root_.c_str());  // This fails if a run was kept.
+    const bool is_complete = status.ok();
+    status = is_complete ? Summarize() : status;
+    const bool is_error = !status.ok() && std::ranges::none_of(reports_, &PointReport::is_failure);
+    if (junit_.is_open() &&
+        !(junit_ << JUnitXml(reports_, is_error || !is_complete ? status.message() : "")).flush()) {
+      status = storage::SystemError("write", options_.junit, errno);
+    }
     if (options_.json) {
       text::Json json = OperationJson({"crashtest", {}, {}}, client::ResultOf(status), false);
-      json.update(report_);
+      json.update(json_);
       *streams_.out << text::Dump(json) << "\n";
     } else if (!status.ok()) {
       Refuse(streams_, false, "crashtest", status);
     }
+    if (is_complete && !options_.point) {
+      PrintUntriedFaults();
+    }
     const int exit_code = Written(streams_, status.code());
-    if (interruption_ != 0) {
-      std::signal(interruption_, SIG_DFL);
-      std::raise(interruption_);
+    if (runner_ && runner_->interruption() != 0) {
+      std::signal(runner_->interruption(), SIG_DFL);
+      std::raise(runner_->interruption());
     }
     return exit_code;
   }
 
  private:
-  Status TestAll() {
+  Status Prepare() {
+    RunOptions& run = options_.run;
+    if (options_.timeout) {
+      const Result<Micros> timeout =
+          TimeoutOf({.config = {}, .key = {}, .timeout = options_.timeout});
+      if (!timeout.ok()) {
+        return timeout.status();
+      }
+      run.timeout = timeout.value();
+    }
+    run.settle = options_.settle ? static_cast<Micros>(*options_.settle * kSecond) : run.settle;
+    const Result<std::set<Fault>> faults = ParseFaults(options_.faults, !run.check.empty());
+    if (!faults.ok()) {
+      return faults.status();
+    }
+    faults_ = faults.value();
+    if (run.etcd_port != 0 && options_.jobs > 1) {
+      return Status::Usage("clusters can't share a port; leave out --etcd-port or --jobs");
+    }
+    if (!options_.junit.empty() && (junit_.open(options_.junit), !junit_)) {
+      return Status::Usage(storage::SystemError("write", options_.junit, errno).message());
+    }
     const char* const variable = std::getenv("TMPDIR");
     const std::string parent = variable != nullptr && *variable == '/' ? variable : "/tmp";
     root_ = std::filesystem::path(parent) / "cairn-crashtest-XXXXXX";
@@ -122,133 +145,159 @@ class Crashtest {
           fmt::format("can't create a folder in {}: {}; set TMPDIR to a writable directory", parent,
                       storage::ErrnoText(errno)));
     }
-    const auto points = options_.point ? ParseCrashPoint(*options_.point) : FindPoints();
-    if (!points.ok()) {
-      return points.status();
-    }
-    for (std::size_t i = 0; i < points->size(); ++i) {
-      if (Status status =
-              TestPoint(points->at(i), fmt::format("crash point {} of {}", i + 1, points->size()));
-          !status.ok()) {
-        return status;
-      }
-    }
-    if (failures_ > 0) {
-      return Status(Code::kConditionFailed,
-                    fmt::format("{} of {} crash points did not pass", failures_, points->size()));
-    }
-    Print(fmt::format("{0} of {0} crash points passed", points->size()));
+    runner_.emplace(&run, root_, options_.jobs);
     return Status::Ok();
   }
 
-  /// Counts the command's writes in a run whose crash point is out of reach.
-  Result<std::vector<CrashPoint>> FindPoints() {
-    const std::string folder = root_ + "/no-crash";
-    const Result<CrashRun> run = Run({.write = kMaxCountedWrites}, folder, "counting the writes");
-    if (!run.ok()) {
-      return run.status();
+  Status TestAll() {
+    const auto take = [this](const CrashPoint& point, const CrashRun& run,
+                             const std::string& folder) {
+      const Status usable = CheckRun(run, folder);
+      return !usable.ok()        ? usable
+             : point.number == 0 ? Plan(run, folder)
+                                 : Report(point, run, folder);
+    };
+    if (options_.point) {
+      const Result<CrashPoint> point = ParseCrashPoint(*options_.point, options_.call);
+      return point.ok() ? runner_->Test({point.value()}, take) : point.status();
     }
-    std::string problem;
-    if (run->writes == kMaxCountedWrites) {
-      problem = "makes " + text::CountText(kMaxCountedWrites) +
-                " writes or more; test a smaller workload";
-    } else if (!run->exit_code) {
-      problem =
-          fmt::format("did not end within {} s, even without a crash; fix it, or raise --timeout",
-                      options_.seconds);
-    } else if (*run->exit_code != 0) {
-      problem =
-          fmt::format("fails even without a crash (exit {}); it must pass on an empty cluster",
-                      *run->exit_code);
-    } else if (run->writes == 0) {
-      problem =
-          "wrote nothing; it must use the cluster in $CAIRN_CONFIG, $ETCDCTL_ENDPOINTS or "
-          "$CAIRN_HTTP_URL";
-    }
-    if (!problem.empty() && HasOutput(folder)) {
-      problem += "\nits output is in " + folder + kCrashRunOutput;
-    } else {
-      Discard(folder);
-    }
-    if (!problem.empty()) {
-      return Status::Usage("the command " + problem);
-    }
-    std::vector<CrashPoint> points = ChooseCrashPoints(run->writes);
-    const bool is_sample = run->writes > kMaxTestedWrites;
-    report_["writes"] = run->writes;
-    report_["sampled"] = is_sample;
-    Print(fmt::format(
-        "{} write{}; {} crash points{}", run->writes, run->writes == 1 ? "" : "s", 2 * run->writes,
-        is_sample ? fmt::format("; testing an even sample of {}", points.size()) : ""));
-    return points;
-  }
-
-  Status TestPoint(CrashPoint point, const std::string& step) {
-    const std::string folder = fmt::format("{}/{}-{}", root_, point.write, point.side());
-    const Result<CrashRun> run = Run(point, folder, step);
-    if (!run.ok()) {
-      return run.status();
-    }
-    const auto [result, verdict] = JudgeCrashRun(run.value(), point);
-    if (result == "passed") {
-      Discard(folder);
-    }
-    const bool is_reached = run->writes == point.write;
-    const char* const effect = point.is_after ? "applied, reply lost" : "request lost";
-    Print(fmt::format("write {}, {} ... {}", point.write,
-                      is_reached ? run->last_write + ": " + effect : point.side() + " its commit",
-                      verdict));
-    text::Json json = {{"write", point.write},
-                       {"crash", point.side()},
-                       {"request", is_reached ? text::Json(run->last_write) : text::Json()},
-                       {"result", result},
-                       {"exit_code", run->exit_code ? text::Json(*run->exit_code) : text::Json()},
-                       {"folder", nullptr}};
-    if (result != "passed") {
-      ++failures_;
-      json["folder"] = folder;
-      Print("  output: " + folder + kCrashRunOutput +
-            "\n  repeat it with: " + RepeatCommand(options_, point));
-    }
-    report_["points"].push_back(std::move(json));
-    return Status::Ok();
+    const Status planned = runner_->Test({CrashPoint{}}, take);
+    return planned.ok() ? runner_->Test(plan_.points, take) : planned;
   }
 
   /// Returns an error if the whole test must stop.
-  Result<CrashRun> Run(CrashPoint point, const std::string& folder, const std::string& step) {
-    const Result<Micros> timeout =
-        TimeoutOf({.config = {}, .key = {}, .timeout = options_.seconds});
-    if (!timeout.ok()) {
-      return timeout.status();
-    }
-    system::Progress progress(system::Progress::Terminal(), 0);
-    progress.Show(0, 0, [&step] { return step + " ..."; });
-    Result<CrashRun> run = RunWithCrash(options_.command, point, timeout.value(), folder);
-    interruption_ = run.ok() && run->interruption != 0 ? run->interruption : TakeEnd();
-    if (interruption_ != 0) {
+  [[nodiscard]] Status CheckRun(const CrashRun& run, const std::string& folder) const {
+    if (run.code == Code::kUsage) {
       Discard(folder);
-      return Status::Other("interrupted");
+      return Status::Usage(run.message);
     }
-    if (!run.ok()) {
-      return Status::Other(run.status().message() + "\nthe files of this run are in " + folder);
+    if (run.code != Code::kOk) {
+      return Status::Other(run.message + "\nthe files of this run are in " + folder);
     }
-    if (run->exit_code == SupervisedCommand::kCantRun && run->writes == 0 && !HasOutput(folder)) {
+    if (run.setup_exit_code != 0) {
+      return ProblemWithOutput("--setup " + Failure(run.setup_exit_code, ""), folder, kSetupOutput);
+    }
+    if (run.exit_code == SupervisedCommand::kCantRun && run.calls.empty() &&
+        LastLinesOf(folder + kCommandOutput).empty()) {
       Discard(folder);
-      return Status::Usage("can't run " + text::Quote(options_.command.front(), PATH_MAX) +
+      return Status::Usage("can't run " + text::Quote(options_.run.command.front(), PATH_MAX) +
                            "; check that it exists and is executable, and write ./NAME for a file "
                            "in this directory");
     }
-    return run;
+    return Status::Ok();
   }
 
-  static bool HasOutput(const std::string& folder) {
-    std::error_code ignored;
-    return !std::filesystem::is_empty(folder + kCrashRunOutput, ignored);
+  [[nodiscard]] std::string Failure(int exit_code, const char* when) const {
+    return exit_code == kNoExitCode
+               ? fmt::format("did not end within {} s{}; fix it, or raise --timeout",
+                             static_cast<double>(options_.run.timeout) / kSecond, when)
+               : fmt::format("fails{} (exit {}); it must pass on a new cluster", when, exit_code);
   }
 
-  static void Discard(const std::string& folder) {
-    std::error_code ignored;
-    std::filesystem::remove_all(folder, ignored);
+  /// Returns why the run without a fault gives no test, or "".
+  [[nodiscard]] std::string ProblemOfCommand(const CrashRun& run, std::size_t writes) const {
+    if (writes >= kMaxCountedWrites) {
+      return "makes " + text::CountText(kMaxCountedWrites) +
+             " writes or more; test a smaller workload";
+    }
+    if (run.exit_code != 0) {
+      return Failure(run.exit_code, " even without a crash");
+    }
+    if (!run.are_marks_in_order) {
+      return "sets its marks out of order; --begin must come first, and alternate with --end";
+    }
+    if (!plan_.points.empty()) {
+      return "";
+    }
+    if (run.calls.empty() || (writes == 0 && faults_.contains(Fault::kBefore))) {
+      return options_.run.etcd_port != 0
+                 ? fmt::format("wrote nothing; it must use 127.0.0.1:{}", options_.run.etcd_port)
+                 : "wrote nothing; it must use the cluster in $CAIRN_CONFIG, $ETCDCTL_ENDPOINTS or "
+                   "$CAIRN_HTTP_URL";
+    }
+    return fmt::format(
+        "has no crash point: it makes no {}{}{}; choose other --faults",
+        RowOf(*faults_.begin()).needs,
+        options_.run.prefix.empty() ? "" : " under the prefix " + text::Quote(options_.run.prefix),
+        run.marks > 0 ? " between --begin and --end" : "");
+  }
+
+  Status Plan(const CrashRun& run, const std::string& folder) {
+    const auto count = [&run](api::CallKind kind) {
+      return static_cast<std::size_t>(std::ranges::count(run.calls, kind, &LoggedCall::kind));
+    };
+    plan_ = PlanCrashPoints(run.calls, run.marks > 0, faults_);
+    if (const std::string problem = ProblemOfCommand(run, count(api::CallKind::kWrite));
+        !problem.empty()) {
+      return ProblemWithOutput("the command " + problem, folder, kCommandOutput);
+    }
+    if (run.check_exit_code != 0) {
+      return ProblemWithOutput("--check " + Failure(run.check_exit_code, " even without a crash"),
+                               folder, kCheckOutput);
+    }
+    Discard(folder);
+    const bool is_sample = plan_.points.size() < plan_.possible;
+    json_["writes"] = count(api::CallKind::kWrite);
+    json_["sampled"] = is_sample;
+    std::string line = Plural(count(api::CallKind::kWrite), "write", "writes");
+    if (*faults_.rbegin() >= Fault::kLateWatch) {
+      line += ", " + Plural(count(api::CallKind::kRead), "read", "reads") + ", " +
+              Plural(count(api::CallKind::kWatch), "watch", "watches");
+    }
+    Print(fmt::format(
+        "{}; {}{}; about {}", line, Plural(plan_.possible, "crash point", "crash points"),
+        is_sample ? fmt::format("; testing an even sample of {}", plan_.points.size()) : "",
+        DurationText(plan_.points, options_, run.took)));
+    for (const Fault fault : plan_.not_applicable) {
+      json_["not_applicable"].push_back(RowOf(fault).name);
+      Print(
+          fmt::format("{}: not applicable, there is no {}", RowOf(fault).name, RowOf(fault).needs));
+    }
+    return Status::Ok();
+  }
+
+  Status Report(const CrashPoint& point, const CrashRun& run, const std::string& folder) {
+    const PointReport& report =
+        reports_.emplace_back(ReportPoint(options_.run, point, run, folder));
+    json_["points"].push_back(report.json);
+    if (!report.is_failure()) {
+      Discard(folder);
+    }
+    if (!options_.json || report.is_failure()) {
+      *(options_.json ? streams_.err : streams_.out)
+          << report.title << " ... " << report.result << "\n"
+          << report.details << std::flush;
+    }
+    return Status::Ok();
+  }
+
+  [[nodiscard]] Status Summarize() const {
+    const auto failed = std::ranges::count_if(reports_, &PointReport::is_failure);
+    const auto passed = std::ranges::count(reports_, Verdict::kPassed, &PointReport::verdict);
+    const auto skipped = std::ssize(reports_) - failed - passed;
+    const std::string summary =
+        fmt::format("{} of {} crash points {}{}", failed > 0 ? failed : passed, reports_.size(),
+                    failed > 0 ? "did not pass" : "passed",
+                    skipped > 0 ? fmt::format("; {} skipped", skipped) : "");
+    if (failed > 0 || passed == 0) {
+      return {Code::kConditionFailed, summary};
+    }
+    Print(summary);
+    return Status::Ok();
+  }
+
+  void PrintUntriedFaults() const {
+    std::vector<std::string> names;
+    for (const FaultRow& row : AllFaults()) {
+      if (!faults_.contains(row.fault)) {
+        names.emplace_back(row.name);
+      }
+    }
+    if (!names.empty()) {
+      const bool needs_kill = options_.run.check.empty() && !faults_.contains(Fault::kKill);
+      Print(fmt::format("not tried: {}; use --faults all{}", fmt::join(names, ", "),
+                        needs_kill ? ",kill" : ""));
+    }
   }
 
   void Print(const std::string& line) const {
@@ -259,38 +308,85 @@ class Crashtest {
 
   CrashtestOptions options_;
   Streams streams_;
+  std::set<Fault> faults_;
+  std::ofstream junit_;
   std::string root_;  // Holds one folder for each run.
-  text::Json report_ = {{"writes", nullptr}, {"sampled", false}, {"points", text::Json::array()}};
-  std::size_t failures_ = 0;
-  int interruption_ = 0;
+  std::optional<PointRunner> runner_;
+  CrashPlan plan_;
+  std::vector<PointReport> reports_;
+  text::Json json_ = {{"writes", nullptr}, {"sampled", false}, {"points", text::Json::array()}};
 };
+
+void AddTestOptions(CLI::App* command, CrashtestOptions* options) {
+  const auto add = [command](const char* name, auto& value, const char* type, const char* what) {
+    return command->add_option(name, value, what)->type_name(type);
+  };
+  const CLI::Validator not_empty = NotEmpty("leave the option out");
+  CLI::Option* faults = add("--faults", options->faults, "LIST",
+                            "the faults to inject, or all (default: before,after)");
+  add("--setup", options->run.setup, "SHELL", "run this before each run, without faults")
+      ->check(not_empty);
+  add("--check", options->run.check, "SHELL",
+      "run this after each run, without faults; it must exit 0")
+      ->check(not_empty);
+  add("--prefix", options->run.prefix, "PREFIX", "test only the calls that touch this prefix");
+  add("--etcd-port", options->run.etcd_port, "PORT",
+      "serve etcd's API at this port, and leave $ETCDCTL_ENDPOINTS unset")
+      ->check(CLI::Range(1024, 65535));
+  CLI::Option* point = add("--point", options->point, "POINT",
+                           "test only this crash point, such as 2:after or 1:outage");
+  point->excludes(faults);
+  add("--call", options->call, "NAME",
+      "with --point: count only calls with this name, such as 'put \"n\"'")
+      ->needs(point);
+  add("--timeout", options->timeout, "TIME", "how long one run of COMMAND may take (default: 60s)");
+  add("--settle", options->settle, "TIME",
+      "how long clients get to react to an expired lease; watches wait half as long (default: 3s)")
+      ->check(CLI::Range(0.0, 3600.0));
+  add("--jobs", options->jobs, "N", "test this many points at once (default: 1)")
+      ->check(CLI::Range(1, 64));
+  add("--junit", options->junit, "FILE", "also write the results as JUnit XML")->check(not_empty);
+  command->add_flag("--json", options->json, "print JSON");
+}
 
 }  // namespace
 
 void AddCrashtest(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto options = std::make_shared<CrashtestOptions>();
   CLI::App* command =
-      app->add_subcommand("crashtest", "Test an application against a crash at each of its writes");
-  AddCommandArgument(command, &options->command);
-  command
-      ->add_option_function<std::string>(
-          "--point", [options](const std::string& word) { options->point = word; },
-          "test only this crash point, such as 2:before or 2:after")
-      ->type_name("POINT");
-  command
-      ->add_option("--timeout", options->seconds,
-                   "how long one run of COMMAND may take (default: 60s)")
-      ->type_name("TIME");
-  command->add_flag("--json", options->json, "print JSON");
+      app->add_subcommand("crashtest", "Test an application against a fault at each of its calls");
+  CLI::Option* words = AddCommandArgument(command, &options->run.command);
+  AddTestOptions(command, options.get());
+  const auto add_mark = [&](const char* name, bool* is_given, const char* what) {
+    const auto take = [is_given, words] {
+      *is_given = true;
+      words->required(false);
+    };
+    return command->add_flag_callback(name, take, what)->trigger_on_parse()->excludes(words);
+  };
+  CLI::Option* begin =
+      add_mark("--begin", &options->begin, "called by COMMAND: the crash points begin here");
+  add_mark("--end", &options->end, "called by COMMAND: the crash points end here")->excludes(begin);
   command->footer(
-      "COMMAND runs once to count its writes, and then twice for each write: the node crashes "
-      "before or after committing it, and restarts. Each run gets a new cluster of one node, in "
-      "$CAIRN_CONFIG, $ETCDCTL_ENDPOINTS and $CAIRN_HTTP_URL. COMMAND must exit 0 only if its data "
-      "are correct.\n\n"
-      "It exits 3 if a crash point did not pass, and 2 if COMMAND fails without a crash or writes "
-      "nothing.");
-  command->callback(
-      [options, context] { *context->exit_code = Crashtest(*options, context->streams).Main(); });
+      "COMMAND runs once without a fault, and then once for each crash point. Each run gets a new "
+      "cluster of one node, in $CAIRN_CONFIG, $ETCDCTL_ENDPOINTS and $CAIRN_HTTP_URL, and an empty "
+      "folder in $CAIRN_RUN_DIR. COMMAND or --check must exit 0 only if the data are correct.\n\n"
+      "The faults: before and after lose a write or its reply; kill kills COMMAND after a write, "
+      "and runs it again; lease delays a write until the leases expire; watch breaks the watches "
+      "during a write, and compact also compacts the history; late-watch delays a new watch; "
+      "outage fails all calls for 6 s; stale serves old data to a serializable read. all includes "
+      "kill only with --check.\n\n"
+      "It exits 3 if a crash point did not pass, and 2 if COMMAND fails without a fault or has no "
+      "crash point.");
+  command->callback([options, context] {
+    const Streams& streams = context->streams;
+    if (options->begin || options->end) {
+      const Status sent = SendMark(options->begin);
+      *context->exit_code = sent.ok() ? 0 : Refuse(streams, options->json, "crashtest", sent);
+    } else {
+      *context->exit_code = Crashtest(*options, streams).Main();
+    }
+  });
 }
 
 }  // namespace cairn::cli

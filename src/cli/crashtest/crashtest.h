@@ -1,5 +1,5 @@
 #pragma once
-// `cairn crashtest`: runs an application through every crash point of its writes.
+// `cairn crashtest`: runs an application through a fault at each of its calls.
 
 #include "cli/verb.h"
 

@@ -8,6 +8,7 @@
 #include <array>
 #include <cerrno>
 #include <filesystem>
+#include <string_view>
 #include <utility>
 
 #include "base/system/file.h"
@@ -79,6 +80,17 @@ Result<std::string> RunInBackground(const std::function<Status(DevStarter*)>& wo
   }
   ::waitpid(pid, nullptr, 0);  // Then its ports are free.
   return Status(code, told->substr(1));
+}
+
+DevOwner::DevOwner(int pid)
+    : pid_(pid),
+      stat_(::open(("/proc/" + std::to_string(pid) + "/stat").c_str(), O_RDONLY | O_CLOEXEC)) {}
+
+bool DevOwner::HasEnded() const {
+  std::array<char, 128> start{};  // Has the id, the name in parentheses, and the state (proc(5)).
+  const ssize_t size = pid_ == 0 ? 0 : ::pread(stat_.get(), start.data(), start.size(), 0);
+  const std::string_view stat(start.data(), size < 0 ? 0 : static_cast<std::size_t>(size));
+  return size < 0 || (size > 0 && stat.substr(stat.rfind(')')).starts_with(") Z"));
 }
 
 storage::FileDescriptor OpenDevLog(const std::string& path) {

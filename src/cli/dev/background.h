@@ -34,4 +34,17 @@ Status LogTo(const std::string& path);
 /// Opens the log for appending.
 [[nodiscard]] storage::FileDescriptor OpenDevLog(const std::string& path);
 
+/// The process for whose lifetime a cluster runs. A later process with the same id is not mistaken for it.
+class DevOwner {
+ public:
+  /// `pid`: 0 if there is no owner.
+  explicit DevOwner(int pid);
+  /// Also true for a process that never existed, or that its parent has not reaped yet.
+  [[nodiscard]] bool HasEnded() const;
+
+ private:
+  const int pid_;
+  const storage::FileDescriptor stat_;
+};
+
 }  // namespace cairn::cli

@@ -26,6 +26,7 @@
 #include "cli/dev/dev_site.h"
 #include "cli/render/colours.h"
 #include "cli/server/log.h"
+#include "cli/server/server.h"
 #include "cli/shell/shell.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/line_editor.h"
@@ -209,12 +210,13 @@ sigset_t TakeEndSignals() {
 }
 
 /// Stops everything at the first signal, whatever the prompt waits for. A cluster in the background also stops
-/// when its folder is deleted, because no command could reach it any more.
-void EndAtSignal(const sigset_t& set, const DevSite* site, std::function<void()> stop) {
-  std::thread([set, site, stop = std::move(stop)] {
+/// with its owner, and when its folder is deleted, because no command could reach it any more.
+void EndAtSignal(const sigset_t& set, const DevSite* site, const DevOwner* owner,
+                 std::function<void()> stop) {
+  std::thread([set, site, owner, stop = std::move(stop)] {
     const timespec interval{.tv_sec = 0, .tv_nsec = 200'000'000};
     while (::sigtimedwait(&set, nullptr, &interval) < 0 &&
-           !(site->background && site->presence->IsDeleted())) {
+           !(site->background && site->presence->IsDeleted()) && !owner->HasEnded()) {
     }
     stop();
     ::_exit(0);
@@ -284,7 +286,8 @@ void AnnounceDevPage(const DevSite* site, DevNodes* nodes, Screen* screen, Micro
 }
 
 /// Runs the cluster to the end of the process. Returns only if it can't begin. `starter`: null in the foreground.
-Status ServeDev(const DevCommand& command, DevSite* site, DevStarter* starter) {
+Status ServeDev(const DevCommand& command, DevSite* site, const DevOwner* owner,
+                DevStarter* starter) {
   std::signal(SIGPIPE, SIG_IGN);
   const sigset_t signals = TakeEndSignals();  // before any thread starts
   // In the background, standard output already goes to the log.
@@ -294,7 +297,8 @@ Status ServeDev(const DevCommand& command, DevSite* site, DevStarter* starter) {
   if (Status opened = console.Open(); !opened.ok()) {
     return opened;
   }
-  DevNodes nodes(site->cluster.path, site->port, site->listen,
+  DevNodes nodes(site->cluster.path,
+                 {kDevPort + ("=" + std::to_string(site->port)), kDevListen + ("=" + site->listen)},
                  [&screen](NodeId node, const std::string& line) { screen.PrintLine(node, line); });
   const auto say = [&screen](const std::string& line) { screen.Print(line + "\n"); };
   DevMembers members(site->cluster.path, &nodes, &site->ports, say);
@@ -315,7 +319,7 @@ Status ServeDev(const DevCommand& command, DevSite* site, DevStarter* starter) {
     site->presence->Withdraw();
     terminal::RestoreTerminal();
   };
-  EndAtSignal(signals, site, stop);
+  EndAtSignal(signals, site, owner, stop);
   DevPage page(site, [cluster](const std::string& line) { return DevOrderIn(line, cluster); }, say);
   screen.Print(DevSiteText(*site) + (obeys.ok() ? "" : obeys.message() + "\n"));
   for (const config::NodeAddress& node : site->cluster.nodes) {
@@ -337,12 +341,17 @@ Status ServeDev(const DevCommand& command, DevSite* site, DevStarter* starter) {
 
 /// Returns only if the cluster can't begin.
 Status BeginDev(const DevCommand& command, DevStarter* starter) {
+  const DevOwner owner(command.owner);
+  if (owner.HasEnded()) {
+    return Status::Usage("there is no process " + std::to_string(command.owner) +
+                         "; give --owner the id of a running process, such as $$ in a shell");
+  }
   DevSite site;
   Status status = PrepareDevSite(command, &site);
   if (status.ok() && starter != nullptr) {
     status = LogTo(site.log());
   }
-  return status.ok() ? ServeDev(command, &site, starter) : status;
+  return status.ok() ? ServeDev(command, &site, &owner, starter) : status;
 }
 
 }  // namespace

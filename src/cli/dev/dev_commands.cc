@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <filesystem>
 #include <fstream>
+#include <limits>
 #include <memory>
 #include <ostream>
 #include <string>
@@ -183,6 +184,11 @@ void AddDev(CLI::App* app, int* exit_code, const Streams& streams) {
   dev->add_option("--timeout", *seconds,
                   "how long --background waits for the cluster (default: 60 seconds)")
       ->type_name("TIME")
+      ->needs(background);
+  dev->add_option("--owner", command->owner,
+                  "with --background: stop the cluster when this process ends, even by kill -9")
+      ->check(CLI::Range(1, std::numeric_limits<int>::max()))
+      ->type_name("PID")
       ->needs(background);
   dev->add_flag("--json", command->json, "with --background: print the addresses as JSON")
       ->needs(background);

@@ -20,7 +20,6 @@
 
 #include "base/system/signal_name.h"
 #include "cli/server/log.h"
-#include "cli/server/server.h"
 
 namespace cairn::cli {
 namespace {
@@ -83,11 +82,10 @@ Result<std::string> FlipBit(const std::string& path) {
 
 }  // namespace
 
-DevNodes::DevNodes(std::string cluster_file, std::uint16_t dev_port, const std::string& listen,
+DevNodes::DevNodes(std::string cluster_file, std::vector<std::string> variables,
                    std::function<void(NodeId, const std::string&)> print)
     : cluster_file_(std::move(cluster_file)),
-      dev_port_(std::string(kDevPort) + "=" + std::to_string(dev_port)),
-      dev_listen_(std::string(kDevListen) + "=" + listen),
+      variables_(std::move(variables)),
       print_(std::move(print)) {}
 
 void DevNodes::Stop(int signal) {
@@ -142,8 +140,9 @@ void DevNodes::Run(NodeId node) {
         variables.push_back(*variable);
       }
     }
-    variables.push_back(dev_port_.data());
-    variables.push_back(dev_listen_.data());
+    for (std::string& variable : variables_) {
+      variables.push_back(variable.data());
+    }
     variables.push_back(nullptr);
     const int pid = ::fork();
     if (pid == 0) {

@@ -4,11 +4,11 @@
 
 #include <condition_variable>
 #include <csignal>
-#include <cstdint>
 #include <functional>
 #include <map>
 #include <mutex>
 #include <string>
+#include <vector>
 
 #include "base/common/status.h"
 #include "config/cluster.h"
@@ -17,8 +17,9 @@ namespace cairn::cli {
 
 class DevNodes {
  public:
+  /// `variables` are added to the nodes' environment, each as NAME=VALUE.
   /// `print` gets the lines of a node, without their newlines, from many threads.
-  DevNodes(std::string cluster_file, std::uint16_t dev_port, const std::string& listen,
+  DevNodes(std::string cluster_file, std::vector<std::string> variables,
            std::function<void(NodeId, const std::string&)> print);
   ~DevNodes() { Stop(); }
   DevNodes(const DevNodes&) = delete;
@@ -59,8 +60,7 @@ class DevNodes {
   [[nodiscard]] Result<config::Cluster> FileWith(NodeId node) const;
 
   const std::string cluster_file_;
-  std::string dev_port_;  // These two are entries of the nodes' environment.
-  std::string dev_listen_;
+  std::vector<std::string> variables_;
   std::function<void(NodeId, const std::string&)> print_;
   std::mutex mutex_;
   std::condition_variable changed_;

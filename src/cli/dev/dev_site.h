@@ -25,6 +25,7 @@ struct DevCommand {
   bool free_ports = false;
   bool background = false;        ///< It implies free ports.
   Micros timeout = 60 * kSecond;  ///< Of a start in the background.
+  int owner = 0;                  ///< The cluster stops when this process ends; 0: none.
   bool json = false;
 };
 

@@ -154,13 +154,13 @@ void AddElect(CLI::App* app, const std::shared_ptr<Context>& context) {
 
 }  // namespace
 
-void AddCommandArgument(CLI::App* verb, std::vector<std::string>* command) {
+CLI::Option* AddCommandArgument(CLI::App* verb, std::vector<std::string>* command) {
   const auto take = [command](const CLI::results_t& typed) {
     *command = typed;
     return true;
   };
   // CLI11 would split a word such as [1,2] if it took extra arguments, so it expects very many instead.
-  verb->add_option("COMMAND", take, "the command and its arguments, after --")
+  return verb->add_option("COMMAND", take, "the command and its arguments, after --")
       ->expected(CLI::detail::expected_max_vector_size, -1)
       ->allow_extra_args(false)
       ->take_all()

@@ -12,6 +12,6 @@ namespace cairn::cli {
 void AddLeaseCommands(CLI::App* app, const std::shared_ptr<Context>& context);
 
 /// Adds the argument COMMAND, whose words are taken exactly as typed.
-void AddCommandArgument(CLI::App* verb, std::vector<std::string>* command);
+CLI::Option* AddCommandArgument(CLI::App* verb, std::vector<std::string>* command);
 
 }  // namespace cairn::cli

@@ -125,6 +125,7 @@ struct SupervisedCommand::Shared {
   std::atomic<bool> overdue;
   std::atomic<int> interruption;
   std::atomic<bool> typed;  // a Ctrl-C that the supervisor has not yet seen
+  std::atomic<bool> must_kill;
 };
 
 Result<SupervisedCommand> SupervisedCommand::Start(const std::vector<std::string>& command,
@@ -140,7 +141,7 @@ Result<SupervisedCommand> SupervisedCommand::Start(const std::vector<std::string
   SupervisedCommand started;
   started.grace_ = grace;
   started.is_unattended_ = output >= 0;
-  started.shared_.reset(new (memory) Shared{deadline, false, 0, false},
+  started.shared_.reset(new (memory) Shared{deadline, false, 0, false, false},
                         [](Shared* shared) { ::munmap(shared, sizeof(Shared)); });
   // This process takes over if the supervisor is killed.
   started.adopts_orphans_ = ::prctl(PR_SET_CHILD_SUBREAPER, 1) == 0;
@@ -165,6 +166,10 @@ Result<SupervisedCommand> SupervisedCommand::Start(const std::vector<std::string
 
 int SupervisedCommand::Supervise(pid_t parent, pid_t command) const {
   for (;;) {
+    if (shared_->must_kill.exchange(false)) {
+      SignalDescendants(SIGSTOP);
+      SignalDescendants(SIGKILL);
+    }
     int status = 0;
     const pid_t ended = ::waitpid(-1, &status, WNOHANG);
     const Micros now = system::MonotonicNow();
@@ -192,6 +197,8 @@ int SupervisedCommand::Supervise(pid_t parent, pid_t command) const {
 }
 
 void SupervisedCommand::SetDeadline(Micros deadline) const { shared_->deadline = deadline; }
+
+void SupervisedCommand::Kill() const { shared_->must_kill = true; }
 
 bool SupervisedCommand::overdue() const { return shared_->overdue; }
 

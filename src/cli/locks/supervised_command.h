@@ -33,6 +33,8 @@ class SupervisedCommand {
   [[nodiscard]] bool adopts_orphans() const { return adopts_orphans_; }
   /// No effect once the command is overdue.
   void SetDeadline(Micros deadline) const;
+  /// Sends SIGKILL to the command and its descendants, so that none of them sees another one die.
+  void Kill() const;
   /// Whether the deadline has come before the end of the command.
   [[nodiscard]] bool overdue() const;
   /// The last signal of CatchEnd that was passed on to the command; 0: none.

@@ -63,6 +63,11 @@ std::span<const StopVerb> StopVerbs() {
        "make the node treat its disk as full",
        {{"on", Kind::kFullDisk}, {"off", Kind::kFreeDisk}}},
       {"wipe", "", "move the node's data aside, and restart it empty", {{"", Kind::kWipe}}},
+      {"cutClients", "", "close the connections of the node's clients", {{"", Kind::kCutClients}}},
+      {"breakWatches",
+       "",
+       "break the node's open watches, so that their clients must resume them",
+       {{"", Kind::kBreakWatches}}},
   };
   return verbs;
 }

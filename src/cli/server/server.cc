@@ -423,6 +423,7 @@ int RunServer(const ServerCommand& command) {
                                 .changed = NoteState,
                                 .dev_port = DevPort(),
                                 .dev_listen = DevListen(),
+                                .is_crash_test = std::getenv(kCrashTestNode) != nullptr,
                                 .forms = command.forms,
                                 .checkpoint_bytes = command.checkpoint_bytes,
                                 .archive = command.archive});

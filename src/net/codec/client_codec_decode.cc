@@ -57,7 +57,7 @@ api::ChainCall Take(const wire::ChainCall& from, FieldCheck& check) {
 
 api::FaultCall Take(const wire::FaultCall& from, FieldCheck& check) {
   const int kind = from.kind();
-  check.Require(kind >= wire::FaultCall::FAIL_LINK && kind <= wire::FaultCall::WIPE,
+  check.Require(kind >= wire::FaultCall::FAIL_LINK && kind <= wire::FaultCall::INTERCEPT,
                 "it asks for a fault that this version does not know");
   const bool link = kind < wire::FaultCall::FAIL_PROCESS;
   api::FaultCall call;
@@ -65,6 +65,7 @@ api::FaultCall Take(const wire::FaultCall& from, FieldCheck& check) {
   call.b = link ? CheckedNodeNotNone(from.b(), check) : CheckedNode(from.b(), check);
   call.ms = from.ms();
   call.write = from.write();
+  call.interception = from.interception();
   if (check.ok()) {
     call.kind = static_cast<api::FaultCall::Kind>(kind);
   }
@@ -425,6 +426,7 @@ api::FaultDone Take(wire::FaultDone* from, FieldCheck& check) {
     done.access.emplace(name, access.Digest());
   }
   check.Require(access.AtEnd(), "its access rules are malformed or too many");
+  done.calls = std::move(*from->mutable_calls());
   return done;
 }
 

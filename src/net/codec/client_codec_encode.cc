@@ -83,6 +83,7 @@ void Put(const api::FaultCall& from, wire::Call& call) {
   to->set_b(from.b);
   to->set_ms(from.ms);
   to->set_write(from.write);
+  to->set_interception(from.interception);
 }
 
 void Put(const api::TraceCall& from, wire::Call& call) {
@@ -299,6 +300,7 @@ void Put(const api::FaultDone& from, wire::Reply& reply, BlockLoan& /*loan*/) {
     access.String(name).Digest(digest);
   }
   reply.mutable_fault()->set_access(access.Take());
+  reply.mutable_fault()->set_calls(from.calls);
 }
 
 void Put(const api::ProofFile& from, wire::Reply& reply, BlockLoan& /*loan*/) {

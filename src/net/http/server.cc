@@ -68,6 +68,10 @@ class Server::Listener {
     AwaitClients();
   }
 
+  void CloseConnections() {
+    ForEach([](Connection& connection) { connection.Close(); });
+  }
+
   void Drain() {
     if (drains_until_ != 0) {
       return;
@@ -185,7 +189,7 @@ class Server::Listener {
 
   void Finish() {
     Loop::Job done = std::exchange(stopped_, nullptr);
-    ForEach([](Connection& connection) { connection.Close(); });
+    CloseConnections();
     sweep_.Cancel();
     retry_.Cancel();
     loop()->Defer(std::move(done));  // after the handlers have heard of it
@@ -270,6 +274,10 @@ Server::~Server() { Stop(); }
 
 void Server::Start() {
   listener_->loop()->Call([this] { listener_->Start(); });
+}
+
+void Server::CloseConnections() {
+  listener_->loop()->Call([this] { listener_->CloseConnections(); });
 }
 
 void Server::Drain() {

@@ -27,6 +27,8 @@ class Server {
 
   /// Begins to serve, unless it does already.
   void Start();
+  /// Closes all connections at once, and keeps listening.
+  void CloseConnections();
   /// Closes the port, and tells clients to go: by GOAWAY, or in the next response. Exchanges go on.
   void Drain();
   /// Drains, and gives open exchanges a moment from then on to end. Then it ends the rest

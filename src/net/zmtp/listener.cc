@@ -135,6 +135,14 @@ void Listener::Close(Id id) {
   FeedStarved();
 }
 
+void Listener::CloseAllExcept(std::span<const Id> spared) {
+  for (auto next = connections_.begin(); next != connections_.end();) {
+    if (const Id id = (next++)->first; std::ranges::count(spared, id) == 0) {
+      Close(id);
+    }
+  }
+}
+
 // --- incoming data
 
 void Listener::Look() {

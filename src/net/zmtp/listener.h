@@ -25,6 +25,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -67,6 +68,7 @@ class Listener {
 
   /// Closes a connection and drops what is queued for it. No effect if it is closed.
   void Close(Id id);
+  void CloseAllExcept(std::span<const Id> spared);
 
   /// Readable while Look has something to do.
   [[nodiscard]] int descriptor() const { return epoll_; }

@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -42,6 +43,9 @@ struct NodeFacts {
   Micros leaderless_since = 0;
   /// Since when it gets no changes, for that reason or because its disk is full; 0: it gets them.
   Micros stalled_since = 0;
+  /// A crash test may hold any call. So calls do not time out, and each new watch is announced to the node
+  /// (api/interception.h).
+  bool is_intercepted = false;
 
   friend bool operator==(const NodeFacts&, const NodeFacts&) = default;
 };
@@ -66,6 +70,11 @@ class Door : public net::Port, public engine::Clients {
   virtual void SetFormed(const Hash& block_1) = 0;
   /// The node calls this when the facts have changed, before any reply that rests on the change.
   virtual void SetFacts(const NodeFacts& /*facts*/) {}
+
+  /// Closes the connections of all clients, except those in `spared` at the native port. Clients may reconnect.
+  virtual void CutClients(std::span<const std::uint64_t> /*spared*/) {}
+  /// Fails the open watches as unavailable. Only a node that allows faults tracks them.
+  virtual void BreakWatches() {}
 
   /// Once the node is leaving: whether clients still wait for responses that the door has not sent.
   [[nodiscard]] virtual bool IsDraining() const { return false; }

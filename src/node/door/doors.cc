@@ -95,6 +95,12 @@ void Doors::SetFacts(const NodeFacts& facts) {
   }
 }
 
+void Doors::CutClients(std::span<const std::uint64_t> spared) {
+  for (const auto& door : doors_) {
+    door->CutClients(spared);
+  }
+}
+
 bool Doors::IsDraining() const {
   return std::ranges::any_of(doors_, [](const auto& door) { return door->IsDraining(); });
 }

@@ -12,7 +12,7 @@
 
 namespace cairn::door {
 
-class Doors final : public Door {
+class Doors : public Door {
  public:
   /// Requires: one door at least.
   explicit Doors(std::vector<std::unique_ptr<Door>> doors);
@@ -35,6 +35,7 @@ class Doors final : public Door {
   void ListOutages(std::vector<std::string>* notes) const override;
   void SetFormed(const Hash& block_1) override;
   void SetFacts(const NodeFacts& facts) override;
+  void CutClients(std::span<const std::uint64_t> spared) override;
   void ListInterrupted(std::vector<ReturnAddress>* calls) override;
   [[nodiscard]] bool CanReply(const ReturnAddress& to) const override;
   void ReserveReply(ReturnAddress* to, std::size_t bytes) override;

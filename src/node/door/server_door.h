@@ -31,6 +31,9 @@ class ServerDoor : public Bridge {
       server_->Drain();
     }
   }
+  void CutClients(std::span<const std::uint64_t> /*spared*/) override {
+    server_->CloseConnections();
+  }
   [[nodiscard]] bool IsDraining() const override { return server_->draining(); }
   [[nodiscard]] net::Traffic traffic() const override { return server_->traffic(); }
   [[nodiscard]] std::uint64_t dropped() const override { return server_->refused(); }

@@ -206,7 +206,8 @@ void Runner::Arm(Micros until) {
 
 void Runner::Sweep() {
   const Micros now = Loop::now();
-  if (bridge_->delays() && bridge_->SinceLastTurn() < api::kLoopHangs) {
+  if ((bridge_->delays() || bridge_->facts().is_intercepted) &&
+      bridge_->SinceLastTurn() < api::kLoopHangs) {
     excused_until_ = now + kGraceAfterRoom;
   }
   sweep_at_ = 0;  // nobody arms the timer during the sweep

@@ -28,9 +28,9 @@ std::string NameOf(HeldKind kind) {
 
 }  // namespace
 
-Stops::Stops(net::PeerNetwork* peers,
+Stops::Stops(net::PeerNetwork* peers, door::Door* door,
              std::function<void(std::span<const replica::Outbound>)> on_send)
-    : peers_(peers), on_send_(std::move(on_send)) {}
+    : peers_(peers), door_(door), on_send_(std::move(on_send)) {}
 
 Result<std::string> Stops::Do(const api::FaultCall& call) {
   using Kind = api::FaultCall::Kind;
@@ -65,6 +65,14 @@ Result<std::string> Stops::Do(const api::FaultCall& call) {
     case Kind::kWipe:
       wipe_ = true;
       return std::string("it moves all its data aside and restarts empty");
+    case Kind::kCutClients:
+      door_->CutClients({});
+      return std::string("it has closed the connections of its clients");
+    case Kind::kBreakWatches:
+      door_->BreakWatches();
+      return std::string("it has broken all open watches");
+    case Kind::kIntercept:
+      return Status::Usage("only the node of `cairn crashtest` intercepts calls");
     case Kind::kFailLink:
     case Kind::kFixLink:
     case Kind::kFailProcess:

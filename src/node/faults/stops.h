@@ -12,6 +12,7 @@
 
 #include "api/call.h"
 #include "net/peers/peer_network.h"
+#include "node/door/door.h"
 #include "node/faults/late_messages.h"
 #include "node/faults/write_countdown.h"
 
@@ -25,7 +26,8 @@ class Stops {
 
   /// `on_send` is called with the messages at the moment when they leave. Owns none of the
   /// pointers; what they point to must outlive this object.
-  Stops(net::PeerNetwork* peers, std::function<void(std::span<const replica::Outbound>)> on_send);
+  Stops(net::PeerNetwork* peers, door::Door* door,
+        std::function<void(std::span<const replica::Outbound>)> on_send);
 
   /// Begins or ends a stop. Returns a sentence that says what was done; Usage if the call is not a
   /// valid stop.
@@ -76,6 +78,7 @@ class Stops {
   void DieAt(Crash when) const;
 
   net::PeerNetwork* peers_;
+  door::Door* door_;
   std::function<void(std::span<const replica::Outbound>)> on_send_;
   std::function<void(const char* when)> on_crash_ = [](const char*) {};
   LateMessages late_;

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <set>
 #include <span>
-#include <string_view>
 #include <utility>
 
 #include "base/common/block.h"
@@ -16,8 +15,6 @@ class WriteCountdown {
  public:
   /// Bounds the memory for recognizing retransmissions.
   static constexpr std::uint32_t kMaxWrites = 1'000'000;
-  /// `cairn crashtest` reads these lines of standard output, which continue as in `2: put "color"`.
-  static constexpr std::string_view kLinePrefix = "client write ";
 
   explicit WriteCountdown(std::uint32_t writes = 0) : writes_(writes) {}
 

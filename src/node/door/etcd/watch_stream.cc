@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "api/interception.h"
 #include "base/common/limits.h"
 
 namespace cairn::door::etcd {
@@ -23,6 +24,9 @@ constexpr Micros kBarrierTime = kSecond;
 // An idle watch asks the node again this often, unless it must notice a lost leader or report progress.
 constexpr std::uint32_t kIdleWaitMs = 10'000;
 
+/// Go's client gives up on "no leader". After any other text it resumes its watches.
+Refusal ResumableFailure() { return Refuse(GrpcCode::kUnavailable, "the node does not answer"); }
+
 }  // namespace
 
 WatchStream::WatchStream(Port* port, std::shared_ptr<Channel> channel)
@@ -37,6 +41,7 @@ void WatchStream::Cancel() {
   if (!std::exchange(is_over_, true)) {
     port_->watches.budget.Release(channel_->context().caller.get(), watches_.size());
   }
+  announcement_.reset();
   large_.reset();
   barrier_.reset();
   watches_.clear();
@@ -65,7 +70,7 @@ void WatchStream::Send(Id id, Revision revision, Response* message) {
 void WatchStream::Advance() {
   const auto self = shared_from_this();
   TellProgress();
-  while (!is_over_ && !requests_.empty() && !yields_ && MaySend(0, 0)) {
+  while (!is_over_ && !requests_.empty() && !yields_ && MaySend(0, 0) && MayServeNext()) {
     if (StoreRevision() == 0) {  // The node has not had its first turn.
       retry_ = port_->bridge().loop().After(ops::kPause, [this] { Advance(); });
       break;
@@ -109,7 +114,29 @@ void WatchStream::UseRoom(std::size_t reserved) {
   Advance();
 }
 
+bool WatchStream::MayServeNext() {
+  if (announcement_ != nullptr) {
+    return announcement_->call.ended();
+  }
+  etcdserverpb::WatchRequest request;
+  ops::WatchQuery query;
+  if (!port_->bridge().facts().is_intercepted ||
+      !channel_->Parse(requests_.front(), &request).ok() || !request.has_create_request() ||
+      !Translate(request.create_request(), 0, &query).empty()) {
+    return true;
+  }
+  const auto first = static_cast<Revision>(request.create_request().start_revision());
+  announcement_.reset(new Announcement{ops::Call(api::AnnounceWatch(query.from, query.to, first)),
+                                       Task(port_->runner, channel_->context().caller)});
+  announcement_->task.Run(&announcement_->call, [this](Task::Event /*end*/) {
+    const auto self = shared_from_this();
+    announcement_->call.status().ok() ? Advance() : End(ResumableFailure());
+  });
+  return false;
+}
+
 void WatchStream::Serve(const Incoming& incoming) {
+  announcement_.reset();
   etcdserverpb::WatchRequest request;
   if (const Refusal refusal = channel_->Parse(incoming, &request); !refusal.ok()) {
     End(refusal);
@@ -233,8 +260,7 @@ void WatchStream::TakeFailure(Watch* watch, std::size_t grant) {
   } else if (code == Code::kDenied && !channel_->context().is_gateway) {
     message.set_cancel_reason(refusal.text);  // The client's other watches go on.
   } else if (code == Code::kUnavailable) {
-    // Go's client gives up on "no leader". After any other text it resumes its watches.
-    return End(Refuse(GrpcCode::kUnavailable, "the node does not answer"));
+    return End(ResumableFailure());
   } else {
     return End(refusal);
   }

@@ -54,9 +54,17 @@ class WatchStream final : public Receiver, public std::enable_shared_from_this<W
     bool needs_room = false;
   };
 
+  /// The call that announces a new watch to a crash test (api/interception.h).
+  struct Announcement {
+    ops::Call call;
+    Task task;
+  };
+
   /// Does what has become possible. Every callback ends with it.
   void Advance();
   void UseRoom(std::size_t reserved);
+  /// Returns false while a crash test delays the watch that the next request creates.
+  [[nodiscard]] bool MayServeNext();
   void Serve(const Incoming& incoming);
   void Create(etcdserverpb::WatchCreateRequest* request);
   /// Removes the watch, and sends its last message.
@@ -90,6 +98,7 @@ class WatchStream final : public Receiver, public std::enable_shared_from_this<W
   std::deque<Incoming> requests_;
   bool yields_ = false;  // the next request waits for a later turn
   net::http::Loop::Timer retry_;
+  std::unique_ptr<Announcement> announcement_;
   std::map<Id, Watch> watches_;
   Id next_id_ = 0;
 

@@ -51,6 +51,7 @@ class ClientDoor final : public Door {
   void SetCallers(Callers callers, bool plain_links) override;
   void SetFormed(const Hash& block_1) override;
   void SetFacts(const NodeFacts& facts) override;
+  void CutClients(std::span<const std::uint64_t> spared) override { port_->CloseAllExcept(spared); }
   [[nodiscard]] bool CanReply(const ReturnAddress& to) const override;
   void ReserveReply(ReturnAddress* to, std::size_t bytes) override;
   void Defer(InboundCall call) override;

@@ -20,8 +20,8 @@ TEST(StopWordsTest, EveryStopHasItsWords) {
       EXPECT_TRUE(kinds.insert(kind).second) << verb.name;
     }
   }
-  EXPECT_EQ(kinds.size(),
-            static_cast<std::size_t>(Kind::kWipe) - static_cast<std::size_t>(Kind::kFailProcess));
+  EXPECT_EQ(kinds.size(), static_cast<std::size_t>(Kind::kBreakWatches) -
+                              static_cast<std::size_t>(Kind::kFailProcess));
 }
 
 TEST(StopWordsTest, WordsAreTakenWithoutRegardToCase) {
