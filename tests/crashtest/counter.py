@@ -2,9 +2,14 @@
 """Counts one visit by compare-and-set. Like many libraries, it first retries without a pause.
 The bug: a retry can't tell that the first attempt was applied."""
 
+import os
+import pathlib
 import sys
 
 import gateway
+
+# After a reported error, the visit may or may not be counted.
+GAVE_UP = pathlib.Path(os.environ["CAIRN_RUN_DIR"], "gave-up")
 
 
 def count_visit(is_correct):
@@ -26,7 +31,8 @@ elif sys.argv[1] == "buggy":
         except gateway.ERRORS as error:
             print("retrying:", error)
     else:
-        print("gave up, so the visit may not be counted")
+        GAVE_UP.touch()
 elif sys.argv[1] == "check":
     visits = int(gateway.get("visits")[0] or 0)
-    sys.exit(0 if visits == 1 else f"visits is {visits}, expected 1")
+    is_right = visits == 1 or (visits == 0 and GAVE_UP.exists())
+    sys.exit(0 if is_right else f"visits is {visits}, expected 1")

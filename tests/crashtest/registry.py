@@ -27,7 +27,8 @@ class Balancer:
             listed = gateway.call("kv/range", **RANGE)
             self.backends = {gateway.decode(entry["key"]) for entry in listed.get("kvs", [])}
             self.revision = int(listed["header"]["revision"]) + 1
-        with gateway.post("watch", create_request={**RANGE, "start_revision": self.revision}) as feed:
+        request = {**RANGE, "start_revision": self.revision}
+        with gateway.post("watch", create_request=request) as feed:
             for line in feed:
                 self.is_watching.set()
                 self.take(json.loads(line).get("result", {}))

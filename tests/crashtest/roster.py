@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Two workers add their names to a roster, each under a lock with a lease.
+"""Two workers add their names to a roster, each under a lock with a lease, unless an operator
+has paused the roster.
 The bug: the write is not fenced, so it can land after its worker has lost the lock."""
 
 import contextlib
@@ -40,7 +41,7 @@ def enrol(name):
         if not token:
             return False
         names = {*gateway.get("roster")[0].split(), name}
-        fence = {"lock": token} if sys.argv[1] == "correct" else {}
+        fence = {"paused": 0, "lock": token} if sys.argv[1] == "correct" else {"paused": 0}
         return bool(gateway.txn(fence, gateway.put("roster", " ".join(sorted(names)))))
 
 

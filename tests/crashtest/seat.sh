@@ -1,20 +1,12 @@
 #!/bin/sh
-# Two customers book the same seat with cairn's own client. A cheap local read turns the second away.
+# Books a seat with cairn's own client, right after another customer. A cheap local read comes first.
 # The bug: that read is all that protects the seat.
-tickets=$CAIRN_RUN_DIR/tickets
 retry() { until "$@" || [ $? = 3 ]; do sleep 0.2; done; }
+is_free() { [ -z "$(retry cairn get seat --stale --node 1)" ]; }
 
 case $1 in
-  buggy | correct)
-    : >"$tickets"
-    for customer in first second; do
-      owner=$(retry cairn get seat --stale --node 1)
-      if [ -z "$owner" ] && [ "$1" = buggy ]; then
-        retry cairn put seat $customer && owner=$customer
-      elif [ -z "$owner" ]; then
-        retry cairn put seat $customer --if-absent && owner=$(retry cairn get seat)
-      fi
-      [ "$owner" != $customer ] || echo $customer >>"$tickets"
-    done ;;
-  check) cat "$tickets" && test "$(cat "$tickets")" = first ;;
+  setup) cairn put seat first ;;
+  buggy) if is_free; then retry cairn put seat second; fi ;;
+  correct) if is_free; then retry cairn put seat second --if-absent; fi ;;
+  check) owner=$(cairn get seat) && echo "the seat belongs to $owner" && test "$owner" = first ;;
 esac

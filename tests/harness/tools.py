@@ -1,7 +1,9 @@
 """Finds the external tools of the tests. A test whose tool is missing or forbidden is skipped."""
 
+import contextlib
 import functools
 import os
+import pathlib
 import shutil
 import subprocess
 import sys
@@ -33,3 +35,13 @@ def python_with(module):
         if subprocess.run([python, "-c", f"import {module}"], capture_output=True).returncode == 0:
             return python
     raise unittest.SkipTest(f"no Python on PATH has the module {module}")
+
+
+def processes_in(folder):
+    """Returns the ids of the processes whose working directory is `folder`."""
+    found = []
+    for process in pathlib.Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            if (process / "cwd").readlink() == folder.resolve():
+                found.append(process.name)
+    return found

@@ -1,17 +1,24 @@
-"""`cairn crashtest`: the manual's example, what each crash point does, bad input and clean-up."""
+"""`cairn crashtest`: the manual's examples, what each fault does, bad input and clean-up."""
 
-import contextlib
+import http.client
+import json
 import pathlib
 import re
 import shlex
+import shutil
 import signal
+import socket
 import subprocess
 import tempfile
+from xml.etree import ElementTree
 
 from harness.case import ProcessTest
 from harness.cluster import (COMMAND_TIMEOUT, PATIENCE, PROGRAM, clean_environment, run_cairn,
                              wait_until)
-from harness.tools import require
+from harness.crash_corpus import CORPUS
+from harness.etcd_port import EtcdPort, b64
+from harness.ports import Ports
+from harness.tools import processes_in, python_with, require
 
 GUIDE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "use" / "recovery-tests.md"
 
@@ -24,7 +31,8 @@ class _CrashtestCase(ProcessTest):
         self.environment = clean_environment(
             TMPDIR=self.folder, XDG_STATE_HOME=self.folder / "state",
             CAIRN_CONFIG=self.folder / "other.toml",
-            CAIRN_TIMEOUT=COMMAND_TIMEOUT, ETCDCTL_COMMAND_TIMEOUT="60s", no_proxy="127.0.0.1")
+            CAIRN_TIMEOUT=COMMAND_TIMEOUT, ETCDCTL_COMMAND_TIMEOUT="60s", no_proxy="127.0.0.1",
+            PYTHONDONTWRITEBYTECODE=1)
         self.environment["PATH"] = f"{pathlib.Path(PROGRAM).parent}:{self.environment['PATH']}"
 
     def crashtest(self, code, *words):
@@ -34,22 +42,20 @@ class _CrashtestCase(ProcessTest):
         self.assertEqual(self.processes(), [])
         return done
 
-    def start(self, script):
+    def start(self, script, *options):
         process = self.enterContext(subprocess.Popen(
-            ["env", "--default-signal", PROGRAM, "crashtest", "--", "sh", "-c", script],
+            ["env", "--default-signal", PROGRAM, "crashtest", *options, "--", "sh", "-c", script],
             env=self.environment, cwd=self.folder, text=True,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
         self.addCleanup(process.terminate)
         return process
 
     def processes(self):
-        """Returns the processes that work in this test's folder."""
-        found = []
-        for process in pathlib.Path("/proc").glob("[0-9]*"):
-            with contextlib.suppress(OSError):
-                if (process / "cwd").readlink() == self.folder.resolve():
-                    found.append(process.name)
-        return found
+        return processes_in(self.folder)
+
+    def seen(self):
+        """Returns the lines that the runs have appended to the file `seen`."""
+        return (self.folder / "seen").read_text().splitlines()
 
     def kept(self):
         return list(self.folder.glob("cairn-crashtest-*"))
@@ -58,29 +64,183 @@ class _CrashtestCase(ProcessTest):
 class CrashtestGuide(_CrashtestCase):
     def setUp(self):
         super().setUp()
-        section = GUIDE.read_text("utf-8").split("## Every crash point")[1]
-        self.buggy, session, self.fixed = re.findall(r"(?s)```\w+\n(.*?)```", section)
+        require("etcdctl")
+        blocks = re.findall(r"(?s)```\w+\n(.*?)```", GUIDE.read_text("utf-8"))
+        self.buggy, session, self.fixed, self.suite, self.job = blocks[:5]
         command, self.shown = session.split("\n", 1)
         self.words = shlex.split(command.removeprefix("$ cairn crashtest"))
 
     def test_the_repeated_increment_is_found_and_can_be_reproduced(self):
         (self.folder / "visit.sh").write_text(self.buggy)
-        done = self.crashtest(3, *self.words)
+        process = self.start("exec sh visit.sh")
+        printed = process.communicate(timeout=5 * PATIENCE)[0]
         [root] = self.kept()
-        self.assertEqual(done.text + done.err, re.sub(r"/tmp/[\w-]+", str(root), self.shown))
-        self.assertEqual([run.name for run in root.iterdir()], ["2-after"])
-        self.assertIn("Error", (root / "2-after" / "output.log").read_text())
-        repeat = shlex.split(re.search("repeat it with: cairn crashtest (.*)", done.text)[1])
+        printed = printed.replace("sh -c 'exec sh visit.sh'", "sh visit.sh")
+        self.assertEqual(re.sub(r"about \d+", "about 1", printed),
+                         re.sub(r"/tmp/[\w-]+", str(root), self.shown))
+        self.assertEqual([run.name for run in root.iterdir()], ["1-after"])
+        self.assertIn("client write 2: put", (root / "1-after" / "node.log").read_text())
+        repeat = shlex.split(re.search("repeat it with: cairn crashtest (.*)", self.shown)[1])
         [point] = self.crashtest(3, "--json", *repeat).json["points"]
         self.assertIn('put "visits" = "2"',
                       run_cairn("inspect", point.pop("folder") + "/node1").text)
-        self.assertEqual(point, {"write": 2, "crash": "after", "request": 'put "visits"',
+        self.assertEqual(point, {"write": 1, "crash": "after", "request": 'put "visits"',
                                  "result": "failed", "exit_code": 1})
 
-    def test_compare_and_set_passes(self):
+    def test_the_fixed_script_passes_all_faults(self):
         (self.folder / "visit.sh").write_text(self.fixed)
-        self.assertIn("4 of 4 crash points passed", self.crashtest(0, *self.words).text)
+        done = self.crashtest(0, "--faults", "all,kill", "--jobs", "3", *self.words)
+        self.assertTrue(done.text.endswith("5 of 5 crash points passed\n"), done.text)
         self.assertEqual(self.kept(), [])
+
+    def test_the_ci_job_injects_faults_only_between_the_marks(self):
+        (self.folder / "test_orders.py").write_text(self.suite)
+        words = re.search("cairn crashtest (.*)", self.job)[1].replace(
+            "pytest", f"{python_with('pytest')} -m pytest -p no:cacheprovider")
+        self.crashtest(0, *words.split())
+        cases = ElementTree.parse(self.folder / "crashtest.xml").getroot()
+        self.assertEqual([(case.get("name"), len(case)) for case in cases],
+                         [('2:before put "orders/17"', 0), ('2:after put "orders/17"', 0)])
+
+
+class CrashtestCorpus(_CrashtestCase):
+    """tests/acceptance/crashtest.py runs all applications through all faults."""
+
+    def test_each_fault_finds_its_bug_and_passes_the_correct_twin(self):
+        for application in (each for each in CORPUS if each.point):
+            with self.subTest(application.file):
+                require(application.tool)
+                self.environment["ETCDCTL_COMMAND_TIMEOUT"] = "5s"  # An outage must outlast it.
+                for mode, code, result in (("buggy", 3, "failed"), ("correct", 0, "passed")):
+                    words = application.words(mode, *application.point)
+                    [point] = self.crashtest(code, "--json", *words).json["points"]
+                    self.assertEqual((point["crash"], point["result"]), (application.fault, result))
+
+
+class CrashtestFaults(_CrashtestCase):
+    def test_a_stale_read_at_the_etcd_port_has_the_old_revision(self):
+        require("etcdctl")
+        report = self.crashtest(0, "--json", "--faults", "stale,lease", "--", "sh", "-ec", """
+            look() { etcdctl get k -w fields "$@" | grep -E '"(Revision|Value)"' | xargs; }
+            look --consistency=s; etcdctl put k old; etcdctl put k new; look; look --rev 2
+            look --consistency=s >>seen""").json
+        self.assertEqual(self.seen(), ["Revision : 3 Value : new", "Revision : 2 Value : old"])
+        self.assertEqual(([point["read"] for point in report["points"]], report["not_applicable"]),
+                         ([4], ["lease"]))
+
+    def test_a_transaction_of_serializable_gets_can_be_stale(self):
+        require("curl")
+        body = json.dumps({"success": [{"request_range": {"key": b64("k"), "serializable": True}}]})
+        self.crashtest(0, "--faults", "stale", "--setup", "cairn put k old; cairn put k new", "--",
+                       "sh", "-c", '{ curl "$ETCDCTL_ENDPOINTS/v3/kv/txn" -d "$0"; echo; } >>seen',
+                       body)
+        responses = [json.loads(line) for line in self.seen() if line]
+        self.assertEqual(
+            [(each["header"]["revision"], each["responses"][0]["response_range"]["kvs"][0]["value"])
+             for each in responses], [("3", b64("new")), ("2", b64("old"))])
+
+    def test_only_the_check_judges_an_outage(self):
+        require("curl")
+        command = ("--faults", "outage", "--", "sh", "-c", 'curl -f "$CAIRN_HTTP_URL/keys"')
+        self.assertIn("the command must recover", self.crashtest(3, *command).text)
+        self.assertIn("ok (exit 22; the check passed)",
+                      self.crashtest(0, "--check", "cairn put k v", *command).text)
+        self.crashtest(3, "--point", "1:before", "--check", "true", "--", "sh", "-c",
+                       'curl -f "$CAIRN_HTTP_URL/put?key=k" -d v')
+
+    def test_a_killed_command_loses_its_children_and_leases_but_not_those_of_the_setup(self):
+        self.crashtest(0, "--point", "3:kill", "--setup", "cairn put a 1 --ttl 1h", "--",
+                       "sh", "-c", """trap 'echo terminated >>seen' TERM
+                       if mkdir once; then setsid --fork sleep 600; cairn put b 1 --ttl 1h
+                         cairn put c 1; echo replied >>seen; fi
+                       cairn get '' --prefix --keys-only >>seen""")
+        self.assertEqual(self.seen(), ['"a"', '"c"'])
+
+    def test_a_held_write_outlasts_the_ports_timeout_and_finds_its_lease_gone(self):
+        require("etcdctl")
+        self.crashtest(0, "--point", "2:lease", "--settle", "5", "--", "sh", "-c", """
+            lease=$(etcdctl lease grant 2 | cut -d' ' -f2); etcdctl lease keep-alive $lease &
+            unset ETCDCTL_COMMAND_TIMEOUT
+            etcdctl --command-timeout 60s put k v --lease $lease 2>&1 | tail -n 1 >>seen""")
+        self.assertEqual(self.seen(), ["Error: etcdserver: requested lease not found"])
+
+    def test_a_lease_that_outlasts_the_timeout_is_skipped_and_that_is_no_pass(self):
+        done = self.crashtest(3, "--faults", "lease", "--", "cairn", "put", "k", "v", "--ttl", "1h")
+        self.assertIn("skipped (the lease's TTL of 3600 s exceeds --timeout)", done.text)
+        self.assertIn("0 of 1 crash points passed; 1 skipped", done.err)
+
+    def test_a_closed_watch_gives_no_points(self):
+        require("etcdctl")
+        report = self.crashtest(0, "--json", "--faults", "before,watch", "--setup", "cairn put k v",
+                                "--", "sh", "-c", """
+            etcdctl watch k --rev 2 -- sh -c 'sleep 0.2; kill $PPID'
+            sleep 1; cairn put k w""").json
+        self.assertEqual(report["not_applicable"], ["watch"])
+
+    def test_cairns_own_watch_survives_all_faults_of_watches(self):
+        done = self.crashtest(0, "--faults", "watch,compact,late-watch", "--settle", "0.4", "--",
+                              "sh", "-c", """cd "$CAIRN_RUN_DIR"; cairn watch k >events 2>log &
+            until grep -q watching log; do sleep 0.05; done; sleep 0.5; cairn put k v
+            until grep -q '"v"' events; do sleep 0.05; done""")
+        self.assertIn('watch 1, watch "k": starts late ... ok', done.text)
+
+
+class CrashtestSuites(_CrashtestCase):
+    def requests(self, *words):
+        points = self.crashtest(0, "--json", "--faults", "before", *words).json["points"]
+        return [(point["write"], point["request"]) for point in points]
+
+    def test_the_setup_the_check_and_other_prefixes_have_no_points(self):
+        self.assertEqual(
+            self.requests("--setup", "cairn put app/s 1", "--check", "cairn put app/c 1",
+                          "--prefix", "app/", "--", "sh", "-ec",
+                          "cairn put log 1; cairn put app/k 1; cairn del a --prefix"),
+            [(2, 'put "app/k"'), (3, 'del "a"')])
+
+    def test_a_fixed_port_replaces_the_variable(self):
+        require("etcdctl")
+        ports = Ports(1)
+        self.addCleanup(ports.release)
+        [port] = ports
+        self.environment["ETCDCTL_ENDPOINTS"] = "http://127.0.0.1:1"
+        script = f"until etcdctl --endpoints 127.0.0.1:{port} put k v; do sleep 0.2; done"
+        self.assertEqual(self.requests("--etcd-port", str(port), "--", "sh", "-c", script),
+                         [(1, 'put "k"')])
+
+    def test_a_point_follows_its_call_when_the_order_changes(self):
+        script = """if mkdir once; then cairn put a 1; cairn put b 1
+                    else cairn put b 1; cairn put a 1; exit 1; fi"""
+        done = self.crashtest(3, "--faults", "before", "--", "sh", "-c", script)
+        self.assertRegex(done.text, '(?s)> write 2 +put "a".*--point 1:before --call \'put "a"\'.*'
+                                    '> write 1 +put "b"')
+        self.assertIn('> write 2   put "a"', self.crashtest(
+            3, "--point", "1:before", "--call", 'put "a"', "--", "sh", "-c", script).text)
+
+    def test_a_key_that_differs_in_each_run_is_found_by_its_number(self):
+        [(_, request)] = self.requests("--", "sh", "-c", "cairn put key$$ v")
+        self.assertRegex(request, r'put "key\d+"')
+
+    def test_a_write_of_only_some_runs_is_skipped(self):
+        for script, code, result in (("cairn put k v", 0, "skipped"),
+                                     ("cairn put other v", 3, "not_reached"),
+                                     ("cairn put other v; }; { cairn get key$$; :", 0, "skipped")):
+            report = self.crashtest(code, "--json", "--faults", "before", "--", "sh", "-c",
+                                    f"cairn put k v; ! mkdir once || {{ {script}; }}").json
+            self.assertEqual([point["result"] for point in report["points"]], ["passed", result])
+            (self.folder / "once").rmdir()
+
+    def test_marks_do_nothing_outside_a_crash_test(self):
+        for mark in ("--begin", "--end"):
+            self.assertEqual(self.crashtest(0, mark).text, "")
+
+    def test_keys_and_output_stay_text_in_the_report_and_in_junit(self):
+        text = "]]><&\x1b[2J\uffff"
+        done = self.crashtest(3, "--junit", "out.xml", "--point", "1:before", "--", "sh", "-c",
+                              r"""cairn put "$0" "$0"; printf '%s\377\0' "$0"; exit 1""", text)
+        self.assertNotIn("\x1b", done.text)
+        suite = ElementTree.parse(self.folder / "out.xml").getroot()
+        self.assertEqual((suite.get("tests"), suite.get("failures")), ("1", "1"))
+        self.assertIn("| ]]><&\\x1b[2J\ufffd\\xff\\x00", suite.find("testcase/failure").text)
 
 
 class CrashtestPoints(_CrashtestCase):
@@ -89,8 +249,7 @@ class CrashtestPoints(_CrashtestCase):
         self.crashtest(0, "--", "sh", "-c", """
             curl -f "$CAIRN_HTTP_URL/put?key=k" -d v && reply=ok || reply=error
             value=$(cairn get k); echo "$reply $? $value" >>seen""")
-        self.assertEqual((self.folder / "seen").read_text().splitlines(),
-                         ["ok 0 v", "error 3 ", "error 0 v"])
+        self.assertEqual(self.seen(), ["ok 0 v", "error 3 ", "error 0 v", "error 0 v"])
 
     def test_cairns_client_writes_exactly_once_and_keys_stay_text(self):
         report = self.crashtest(0, "--json", "--", "sh", "-ec", """
@@ -104,8 +263,8 @@ class CrashtestPoints(_CrashtestCase):
 
     def test_many_writes_in_few_blocks_are_sampled(self):
         process = self.start("seq -f 'put k%g v' 298 | cairn batch")
-        self.assertEqual(process.stdout.readline(),
-                         "298 writes; 596 crash points; testing an even sample of 200\n")
+        self.assertRegex(process.stdout.readline(),
+                         "^298 writes; 596 crash points; testing an even sample of 200; about ")
         for write in (1, 1, 4):
             self.assertRegex(process.stdout.readline(), f"^write {write}, put .* ok$")
 
@@ -118,15 +277,32 @@ class CrashtestPoints(_CrashtestCase):
 
 class CrashtestMistakes(_CrashtestCase):
     def test_bad_input_gets_a_message_and_leaves_nothing(self):
+        port = self.enterContext(socket.create_server(("127.0.0.1", 0))).getsockname()[1]
         for words, message in (
                 ("", "COMMAND"), ("-- ./missing", 'can\'t run "./missing"'),
                 ("-- false", "fails even without"),
                 ("-- setsid --fork sleep 600", "wrote nothing"),
                 ("--timeout 100ms -- sleep 600", "did not end"),
                 ("--timeout 0 -- true", "not a valid timeout"),
+                ("--faults before,lost -- true", 'there is no fault "lost"'),
+                ("--faults '' -- true", "there is no fault"),
+                ("--faults stale -- cairn put k v", "has no crash point"),
+                ("--prefix other -- cairn put k v", 'under the prefix "other"'),
+                ("--setup false -- true", "--setup fails (exit 1)"),
+                ("--timeout 100ms --setup 'sleep 600' -- true", "--setup did not end"),
+                ("--check false -- cairn put k v", "--check fails even without"),
+                ("-- cairn crashtest --end", "marks out of order"),
+                ("-- sh -c 'cairn crashtest --begin; cairn crashtest --begin'", "out of order"),
+                ("--begin -- true", "can't be used together"),
+                ("--junit missing/out.xml -- true", "missing/out.xml"),
+                (f"--etcd-port {port} -- true", f"port {port} is in use"),
+                (f"--etcd-port {port} --jobs 2 -- true", "can't share a port"),
                 *((f"--point '{point}' -- true", "not a crash point")
                   for point in ("", "2", "0:after", "1:x"))):
-            self.assertIn(message, self.crashtest(2, *shlex.split(words)).err)
+            done = self.crashtest(2, *shlex.split(words))
+            self.assertIn(message, done.err)
+            if kept := re.search("its output is in (.*)/.*/", done.err):
+                shutil.rmtree(kept[1])
             self.assertEqual(self.kept(), [])
         done = self.crashtest(2, "--json", "--", "sh", "-c", "echo why >&2; exit 9")
         message = done.json["message"]
@@ -135,6 +311,16 @@ class CrashtestMistakes(_CrashtestCase):
     def test_another_death_of_the_node_is_an_error(self):
         done = self.crashtest(1, "--", "sh", "-c", "cairn fault failProcess 1; sleep 600")
         self.assertIn("the node ended unexpectedly", done.err)
+
+    def test_an_interrupted_test_stops_all_jobs_and_reports_no_pass(self):
+        process = self.start("""cairn put k v; mkdir once && exit
+                             touch "run$$"; sleep 600""", "--jobs", "2", "--junit", "out.xml")
+        wait_until("both points run", lambda: len(list(self.folder.glob("run*"))) == 2)
+        process.terminate()
+        self.assertEqual(process.wait(PATIENCE), -signal.SIGTERM)
+        self.assertNotIn("passed", process.stdout.read())
+        self.assertEqual(self.processes() + self.kept(), [])
+        self.assertEqual(ElementTree.parse(self.folder / "out.xml").getroot().get("errors"), "1")
 
     def test_no_process_survives_a_signal(self):
         for number in (signal.SIGINT, signal.SIGKILL):
@@ -146,3 +332,39 @@ class CrashtestMistakes(_CrashtestCase):
             if number == signal.SIGINT:
                 self.assertEqual(self.processes() + self.kept(), [])
             wait_until("all processes have ended", lambda: not self.processes())
+
+
+class ClientFaults(ProcessTest):
+    """The faults of the crash test that people can also inject by hand."""
+
+    def watch(self, port):
+        """Opens a watch at the etcd port, and returns the response after its first message."""
+        connection = http.client.HTTPConnection("127.0.0.1", port.port, timeout=PATIENCE)
+        self.addCleanup(connection.close)
+        connection.request("POST", "/v3/watch", json.dumps({"create_request": {"key": b64("k")}}))
+        response = connection.getresponse()
+        self.assertTrue(json.loads(response.readline())["result"]["created"])
+        return response
+
+    def test_watches_break_and_connections_are_cut_but_the_node_serves_on(self):
+        cluster = self.make_cluster(1, etcd=True)
+        cluster.form()
+        port = EtcdPort(cluster, 1)
+        idle = [self.enterContext(socket.create_connection(("127.0.0.1", number), PATIENCE))
+                for number in (cluster.client_port(1), port.port)]
+        broken = self.watch(port)
+        self.assertEqual(cluster.cairn("fault", "breakWatches", "1").code, 0)
+        self.assertIn("the node does not answer", broken.read().decode())
+
+        def working_watch():
+            response = self.watch(port)
+            self.assertEqual(cluster.cairn("put", "k", "v").code, 0)
+            return "result" in json.loads(response.readline()) and response
+
+        cut = wait_until("watches work again", working_watch)
+        self.assertEqual(cluster.cairn("fault", "cutClients", "1").code, 0)
+        self.assertRaises(http.client.IncompleteRead, cut.read)
+        for connection in idle:
+            while connection.recv(4096):  # The native port greets first. A timeout raises.
+                pass
+        self.assertEqual(cluster.cairn("get", "k").text, "v\n")

@@ -25,6 +25,7 @@ class _CloneTest(unittest.TestCase):
         for folder in ("build", "data"):
             (self.clone / folder).mkdir()
         shutil.copytree(ROOT / "scripts", self.clone / "scripts")
+        shutil.copytree(ROOT / "tests/crashtest", self.clone / "tests/crashtest")
         (self.clone / "scripts/build.sh").write_text("#!/bin/sh\n")
         (self.clone / "scripts/build.sh").chmod(0o755)
         (self.clone / "build/cairn").symlink_to(PROGRAM)

@@ -127,6 +127,8 @@ class FirstScreen(_CloneTest):
             console.wait(expected, lambda screen: matches(expected, whole_lines(screen)))
             self.shell("build/cairn wait --same-tip")
             return whole_lines(console.screen())
+        if " crashtest " in command:
+            return self.shell(f"TMPDIR=$PWD {command} && exit 1 || test $? = 3")
         return self.shell(re.sub(r"(?<=:)\d+", lambda port: str(self.port_for[port[0]]), command))
 
     def type_examples(self):
@@ -145,7 +147,8 @@ class FirstScreen(_CloneTest):
 
     def test_the_examples_work_in_a_new_clone_and_after_the_demo(self):
         self.assertRegex(" ".join(command for _, command, _ in steps()),
-                         "client.*put.*failProcess.*server.*printBlockchain.*etcdctl.*verify")
+                         "client.*put.*failProcess.*server.*printBlockchain.*crashtest.*"
+                         "etcdctl.*verify")
         self.type_examples()
         for path in re.findall(r"`(data/\S+)`", SCREEN):
             self.assertTrue((self.clone / path.replace("nodeN", "node3")).exists(), path)

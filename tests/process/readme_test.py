@@ -6,9 +6,10 @@ import subprocess
 import tempfile
 
 from harness.case import ProcessTest, steady_leader
-from harness.cluster import COMMAND_TIMEOUT, PATIENCE, PROGRAM, clean_environment, slow_clock, wait_until
+from harness.cluster import (COMMAND_TIMEOUT, PATIENCE, PROGRAM, clean_environment, run_cairn,
+                             slow_clock, wait_until)
 from harness.ports import Ports
-from harness.tools import python_with
+from harness.tools import processes_in, python_with
 
 SESSION = pathlib.Path(__file__).resolve().parents[2] / "docs" / "use" / "getting-started.md"
 EXERCISES = SESSION.parent / "classroom.md"
@@ -114,7 +115,7 @@ class RecoveryPage(ProcessTest):
 
     def begin(self, language, name, *runner):
         """Starts the page's script in that language."""
-        page = (SESSION.parent / "recovery-tests.md").read_text("utf-8")
+        page = (SESSION.parent / "recovery-tests.md").read_text("utf-8").split("## Your own")[1]
         (self.folder / name).write_text(re.search(f"(?s)```{language}\n(.*?)```", page)[1], "utf-8")
         environment = clean_environment(TMPDIR=self.folder, XDG_STATE_HOME=self.folder / "state")
         environment["PATH"] = f"{pathlib.Path(PROGRAM).parent}:{environment['PATH']}"
@@ -136,6 +137,26 @@ class RecoveryPage(ProcessTest):
         self.assertEqual(list(self.folder.glob("tmp.*")), [])
         self.assertEqual(list(self.folder.glob("state/cairn/dev/*")), [])
         self.assertLessEqual(len((self.folder / "one.sh").read_text("utf-8").splitlines()), 10)
+
+    def test_the_cluster_of_each_script_ends_when_the_script_is_killed(self):
+        for words in (("sh", "killed.sh", "sh"),
+                      ("python", "test_killed.py", python_with("pytest"), "-B", "-m", "pytest")):
+            script = self.begin(*words)
+            # The script is not reaped meanwhile, so its process id stays taken.
+            wait_until("the cluster runs", lambda: list(self.folder.glob("**/node3/identity")))
+            script.kill()
+            wait_until("the cluster has stopped",
+                       lambda: not list(self.folder.glob("state/cairn/dev/*")))
+            wait_until("its processes have ended", lambda: not processes_in(self.folder))
+            for identity in self.folder.glob("**/node3/identity"):
+                identity.unlink()
+
+    def test_an_owner_that_has_ended_is_refused(self):
+        ended = subprocess.Popen(["true"])
+        ended.wait()
+        done = run_cairn("dev", self.folder / "dev", "--background", "--owner", str(ended.pid))
+        self.assertEqual((done.code, list(self.folder.iterdir())), (2, []))
+        self.assertIn("there is no process", done.err)
 
     def test_the_tests_for_pytest_pass(self):
         script = self.begin("python", "test_recovery.py",

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <map>
 #include <sstream>
 #include <utility>
@@ -54,11 +55,7 @@ const FaultRow* FindFault(std::string_view name) {
   return row == kFaultRows.end() ? nullptr : row;
 }
 
-std::string FaultNames() {
-  std::vector<std::string> names;
-  std::ranges::transform(kFaultRows, std::back_inserter(names), &FaultRow::name);
-  return text::JoinWords(names);
-}
+std::string FaultNames() { return text::JoinWords(NamesOf(EveryFault())); }
 
 bool AppliesTo(Fault fault, const LoggedCall& call) {
   const bool needs_watch = fault == Fault::kWatch || fault == Fault::kCompact;
@@ -69,7 +66,18 @@ bool AppliesTo(Fault fault, const LoggedCall& call) {
 
 }  // namespace
 
-std::span<const FaultRow> AllFaults() { return kFaultRows; }
+std::set<Fault> EveryFault() {
+  std::set<Fault> faults;
+  std::ranges::transform(kFaultRows, std::inserter(faults, faults.end()), &FaultRow::fault);
+  return faults;
+}
+
+std::vector<std::string> NamesOf(const std::set<Fault>& faults) {
+  std::vector<std::string> names;
+  std::ranges::transform(faults, std::back_inserter(names),
+                         [](Fault fault) { return RowOf(fault).name; });
+  return names;
+}
 
 const FaultRow& RowOf(Fault fault) { return kFaultRows.at(static_cast<std::size_t>(fault)); }
 

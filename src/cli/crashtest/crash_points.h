@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <set>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -35,7 +34,8 @@ struct FaultRow {
   const char* sentence;
 };
 
-[[nodiscard]] std::span<const FaultRow> AllFaults();
+[[nodiscard]] std::set<Fault> EveryFault();
+[[nodiscard]] std::vector<std::string> NamesOf(const std::set<Fault>& faults);
 [[nodiscard]] const FaultRow& RowOf(Fault fault);
 /// Returns "write", "read", "watch", or "" for a note.
 [[nodiscard]] std::string NameOf(api::CallKind kind);

@@ -121,7 +121,11 @@ std::string CallTable(const CrashRun& run) {
                                call.outcome.empty() ? "no reply" : call.outcome);
     table += rows[i].repeats > 1 ? fmt::format(" ({} times)\n", rows[i].repeats) : "\n";
   }
-  return table + (end < rows.size() ? "      ...\n" : "");
+  table += end < rows.size() ? "      ...\n" : "";
+  for (std::size_t i = end; i < rows.size(); ++i) {
+    table += rows[i].call->name.empty() ? "      -- " + rows[i].call->outcome + "\n" : "";
+  }
+  return table;
 }
 
 std::string ExitText(int code) {
@@ -203,10 +207,10 @@ PointReport ReportPoint(const RunOptions& options, const CrashPoint& point, cons
   PointReport report;
   report.verdict = Judge(options, point.fault, run);
   report.title = call != nullptr
-                     ? fmt::format("{} {}, {}: {}", kind, call->number, call->name, row.effect)
+                     ? fmt::format("{} {}, {}: {}", kind, point.number, call->name, row.effect)
                  : point.fault <= Fault::kAfter
                      ? fmt::format("write {}, {} its commit", point.number, row.name)
-                     : fmt::format("{} {}, {}", kind, point.number, row.name);
+                     : fmt::format("{} {}, fault {}", kind, point.number, row.name);
   report.result = ResultText(report.verdict, row.kind, run);
   report.details = report.is_failure() ? Details(options, point, run, folder) : "";
   report.test_name = fmt::format("{}:{} {}", point.number, row.name, point.identity);

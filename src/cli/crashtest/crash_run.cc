@@ -25,8 +25,10 @@ namespace {
 using Action = api::Interception::Action;
 
 constexpr useconds_t kRunPollInterval = 3'000;
+constexpr useconds_t kFaultPollInterval = 10'000;
 /// Longer than any wait of a run.
 constexpr Micros kNoLimit = 7 * 24 * 3600 * kSecond;
+constexpr Micros kOutcomeTimeout = 60 * kSecond;
 constexpr Micros kMarkTimeout = 120 * kSecond;
 /// Names an empty folder for the command's own files. A mark is a file beside it, which the run deletes.
 constexpr char kRunDirVariable[] = "CAIRN_RUN_DIR";
@@ -125,7 +127,7 @@ class FaultRun {
 
   void PollUntil(const std::function<bool()>& is_done) {
     for (Tick(); !is_done() && (status_.ok() || process_); Tick()) {
-      ::usleep(kRunPollInterval);
+      ::usleep(cluster_.breakpoint() ? kFaultPollInterval : kRunPollInterval);
     }
   }
   int AwaitProcess() {
@@ -210,7 +212,9 @@ class FaultRun {
   /// Lets the held call go on, and waits until the engine has answered it.
   void Release(Action action) {
     plan().action = action;
-    PollUntil([this] { return !held_call().outcome.empty(); });
+    // A port drops a read whose client has gone, so that read never gets an outcome.
+    const Micros until = system::MonotonicNow() + kOutcomeTimeout;
+    PollUntil([&] { return !held_call().outcome.empty() || system::MonotonicNow() >= until; });
   }
 
   void Inject() {

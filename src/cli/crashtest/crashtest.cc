@@ -248,10 +248,9 @@ class Crashtest {
         "{}; {}{}; about {}", line, Plural(plan_.possible, "crash point", "crash points"),
         is_sample ? fmt::format("; testing an even sample of {}", plan_.points.size()) : "",
         DurationText(plan_.points, options_, run.took)));
-    for (const Fault fault : plan_.not_applicable) {
-      json_["not_applicable"].push_back(RowOf(fault).name);
-      Print(
-          fmt::format("{}: not applicable, there is no {}", RowOf(fault).name, RowOf(fault).needs));
+    if (const std::vector<std::string> names = NamesOf(plan_.not_applicable); !names.empty()) {
+      json_["not_applicable"] = names;
+      Print(fmt::format("not applicable to these calls: {}", fmt::join(names, ", ")));
     }
     return Status::Ok();
   }
@@ -287,15 +286,11 @@ class Crashtest {
   }
 
   void PrintUntriedFaults() const {
-    std::vector<std::string> names;
-    for (const FaultRow& row : AllFaults()) {
-      if (!faults_.contains(row.fault)) {
-        names.emplace_back(row.name);
-      }
-    }
-    if (!names.empty()) {
+    std::set<Fault> untried = EveryFault();
+    std::erase_if(untried, [this](Fault fault) { return faults_.contains(fault); });
+    if (!untried.empty()) {
       const bool needs_kill = options_.run.check.empty() && !faults_.contains(Fault::kKill);
-      Print(fmt::format("not tried: {}; use --faults all{}", fmt::join(names, ", "),
+      Print(fmt::format("not tried: {}; use --faults all{}", fmt::join(NamesOf(untried), ", "),
                         needs_kill ? ",kill" : ""));
     }
   }

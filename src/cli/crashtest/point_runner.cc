@@ -23,7 +23,7 @@ namespace cairn::cli {
 namespace {
 
 constexpr int kTriesToReachAPoint = 3;
-constexpr useconds_t kWorkerPollInterval = 3'000;
+constexpr useconds_t kWorkerPollInterval = 10'000;
 constexpr char kResultFile[] = "/result";
 
 std::string SequenceOfCalls(const CrashRun& run) {
@@ -46,17 +46,20 @@ CrashRun RunToPoint(const RunOptions& options, CrashPoint point, bool only_cuts,
       return run;
     }
     const bool has_failed = run.exit_code != 0 || run.check_exit_code != 0;
+    // The first run may have repeated the call more often, as after a conflict.
+    const bool has_similar_call = std::ranges::any_of(run.calls, [&](const LoggedCall& call) {
+      return call.kind == kind && api::IdentityOf(call.name) == point.identity;
+    });
     sequences.insert(SequenceOfCalls(run));
     if (has_failed || tries == kTriesToReachAPoint) {
       // If all these runs are equal but lack a write of the first run, files have leaked between runs.
-      if (!has_failed && (kind != api::CallKind::kWrite || sequences.size() > 1)) {
+      if (!has_failed &&
+          (kind != api::CallKind::kWrite || has_similar_call || sequences.size() > 1)) {
         run.skipped = "the command makes this call only in some runs";
       }
       return run;
     }
-    if (std::ranges::none_of(run.calls, [&](const LoggedCall& call) {
-          return call.kind == kind && api::IdentityOf(call.name) == point.identity;
-        })) {
+    if (!has_similar_call) {
       point.identity.clear();  // Its key differs in each run, so only the number can name the call.
     }
   }

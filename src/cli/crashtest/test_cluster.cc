@@ -200,7 +200,8 @@ Status TestCluster::Compact() {
   }
   const Revision revision = result.revision;
   result = result.ok() ? client_->Do({Op::kCompact, {}, api::EncodeCompaction(revision)}) : result;
-  AddNote(fmt::format("the history is compacted to revision {}", revision));
+  AddNote(fmt::format("the test advances the store to revision {}, and compacts all history",
+                      revision));
   // The command itself may have compacted further.
   return result.code == Code::kCompacted ? Status::Ok() : StatusOfAction(result);
 }

@@ -56,10 +56,23 @@ api::CallRecord DescribeTransaction(const std::string& encoded, bool is_read,
   return record;
 }
 
+/// Returns true if the transaction compares nothing, and only gets keys at the present revision.
+bool HasOnlyPlainGets(const std::string& encoded) {
+  const Result<api::Transaction> transaction = api::DecodeTransaction(encoded);
+  return transaction.ok() && transaction->compares.empty() &&
+         std::ranges::all_of(transaction->then, [](const api::TxnOperation& operation) {
+           const auto* const get = std::get_if<api::TxnGet>(&operation);
+           return get != nullptr && get->revision == 0;
+         });
+}
+
 api::CallRecord DescribeRange(const api::RangeCall& range, bool is_native,
                               const std::string& prefix) {
   if (!range.transaction.empty()) {
-    return DescribeTransaction(range.transaction, /*is_read=*/true, prefix);
+    api::CallRecord read = DescribeTransaction(range.transaction, /*is_read=*/true, prefix);
+    read.detail = range.stale ? ", serializable" : "";
+    read.may_be_stale = range.stale && !is_native && HasOnlyPlainGets(range.transaction);
+    return read;
   }
   const bool is_revision_call = range.count_only && !range.to.empty() && range.from == range.to;
   const api::KeySpan keys{range.from, is_revision_call ? std::nullopt : std::optional(range.to)};
@@ -99,7 +112,7 @@ std::string DescribeEntries(const std::vector<api::Entry>& entries, std::uint64_
   return count == 1 && entries.size() == 1 && !entries[0].value.empty()
              ? ValueText(entries[0].value)
          : count == 0 ? "no key"
-                      : fmt::format("{} key{}", count, count == 1 ? "" : "s");
+                      : fmt::format("{} key{} in the range", count, count == 1 ? "" : "s");
 }
 
 std::string DescribeEvents(const std::vector<api::Entry>& events) {
@@ -107,7 +120,7 @@ std::string DescribeEvents(const std::vector<api::Entry>& events) {
     return "";
   }
   const api::Entry& first = events.front();
-  return fmt::format("receives {} {} of revision {}{}", first.deleted() ? "del" : "put",
+  return fmt::format("event: {} {} at revision {}{}", first.deleted() ? "del" : "put",
                      text::Quote(first.key), first.revision,
                      events.size() > 1 ? fmt::format(", and {} more", events.size() - 1) : "");
 }
@@ -162,6 +175,9 @@ std::string DescribeReply(CallKind kind, const api::ReplyBody& reply) {
                : DescribeEvents(part->entries);
   }
   const auto& answer = std::get<api::Answer>(reply);
+  if (kind == CallKind::kWrite && answer.code == Code::kUnknownOutcome) {
+    return "dropped, because its client had given up";  // One node loses track of no other write.
+  }
   if (answer.code != Code::kOk) {
     std::string name(CodeName(answer.code));
     std::ranges::replace(name, '_', ' ');

@@ -14,10 +14,14 @@ using Action = api::Interception::Action;
 using api::CallKind;
 
 constexpr std::size_t kNativePort = 0;
+/// Next holds or refuses at most this many calls before the loop gets a turn.
+constexpr std::size_t kCallsAtOnce = 512;
 constexpr std::size_t kRecordsPerReply = 512;
 /// Bounds each table of a crash test. Beyond it, the report loses calls.
 constexpr std::size_t kMaxRecords = std::size_t{1} << 21;
 constexpr Micros kWatchGap = 20'000;
+/// Long enough to catch a watch that is between two calls.
+constexpr Micros kBreakTime = kSecond / 2;
 
 api::Answer InjectedRefusal() {
   return api::AnswerOf(
@@ -52,26 +56,39 @@ void ClientFaults::CutClients(std::span<const std::uint64_t> /*spared*/) {
   Doors::CutClients(std::array{test_connection_, std::exchange(cutting_connection_, 0)});
 }
 
-void ClientFaults::BreakWatches() {
-  for (const auto& [id, watch] : watches_) {
-    broken_watches_.insert(id);
-  }
+void ClientFaults::BreakWatches() { breaks_watches_until_ = system::MonotonicNow() + kBreakTime; }
+
+bool ClientFaults::BreaksWatches() const {
+  return plan_.breaks_watches || system::MonotonicNow() < breaks_watches_until_;
 }
 
 void ClientFaults::ListInterrupted(std::vector<door::ReturnAddress>* calls) {
   Doors::ListInterrupted(calls);
-  for (const CallId& id : broken_watches_) {
-    calls->push_back(watches_.at(id).address);
+  if (BreaksWatches()) {  // The engine then defers these calls, and ServeDeferred refuses them.
+    for (const auto& [id, address] : watches_) {
+      calls->push_back(address);
+    }
   }
 }
 
-void ClientFaults::Tend() {
-  Doors::Tend();
-  if (const Micros now = system::MonotonicNow(); now >= next_sweep_) {
-    next_sweep_ = now + kSecond;
-    std::erase_if(watches_, [now](const auto& watch) { return watch.second.expires < now; });
-    std::erase_if(broken_watches_, [this](const CallId& id) { return !watches_.contains(id); });
-  }
+void ClientFaults::Defer(door::InboundCall call) {
+  watches_.erase(IdOf(call.address));
+  Doors::Defer(std::move(call));
+}
+
+void ClientFaults::ServeDeferred(const std::function<std::size_t(door::InboundCall&)>& serve,
+                                 const std::function<bool()>& time_is_up) {
+  const auto serve_or_break = [&](door::InboundCall& call) -> std::size_t {
+    if (WatchIn(call) != nullptr) {
+      if (BreaksWatches()) {
+        Reply(call.address, InjectedRefusal());
+        return 0;
+      }
+      watches_[IdOf(call.address)] = call.address;
+    }
+    return serve(call);
+  };
+  Doors::ServeDeferred(serve_or_break, time_is_up);
 }
 
 void ClientFaults::SetFacts(const door::NodeFacts& facts) {
@@ -81,31 +98,27 @@ void ClientFaults::SetFacts(const door::NodeFacts& facts) {
 }
 
 bool ClientFaults::HasWatch() const {
-  return !watches_.empty() || system::MonotonicNow() < last_event_ + kWatchGap;
+  return !watches_.empty() || system::MonotonicNow() < last_watch_activity_ + kWatchGap;
 }
 
 std::optional<door::InboundCall> ClientFaults::Next() {
-  for (std::size_t left = released_.size() + kRecordsPerReply; left > 0; --left) {
+  for (std::size_t left = kCallsAtOnce; left > 0; --left) {
     std::optional<door::InboundCall> call;
-    if (!released_.empty()) {
+    if (released_.empty()) {
+      call = Doors::Next();
+      if (!call) {
+        break;
+      }
+      if (!Admit(*call)) {
+        continue;
+      }
+    } else {
       call = std::move(released_.front());
       released_.pop_front();
-    } else if (call = Doors::Next(); !call) {
-      break;
-    } else if (!Admit(*call)) {
-      continue;
     }
-    if (is_crash_test_) {
-      call = Route(*std::move(call));
+    if (!is_crash_test_ || Route(&*call)) {
+      return call;
     }
-    if (!call) {
-      continue;
-    }
-    if (const api::RangeCall* watch = WatchIn(*call)) {
-      const Micros expires = system::MonotonicNow() + Micros{watch->wait_ms} * 1000 + kSecond;
-      watches_[IdOf(call->address)] = {call->address, expires};
-    }
-    return call;
   }
   return std::nullopt;
 }
@@ -136,9 +149,6 @@ void ClientFaults::Intercept(const door::ReturnAddress& from, const std::string&
     for (const auto& [id, lease] : machine_->leases().all()) {
       held_leases_.insert(id);
     }
-  }
-  if (plan.breaks_watches) {
-    BreakWatches();
   }
   plan_ = std::move(plan);
   std::ranges::move(std::exchange(held_, {}), std::back_inserter(released_));
@@ -190,28 +200,34 @@ void ClientFaults::Report(api::CallRecord record) {
   }
 }
 
-std::optional<door::InboundCall> ClientFaults::Route(door::InboundCall call) {
-  const bool is_native = call.address.port == kNativePort;
-  if (!UsesTheStore(call.body) || (is_native && call.address.connection == test_connection_)) {
-    return call;
+bool ClientFaults::Route(door::InboundCall* call) {
+  const door::ReturnAddress address = call->address;
+  const bool is_native = address.port == kNativePort;
+  if (!UsesTheStore(call->body) || (is_native && address.connection == test_connection_)) {
+    return true;
   }
-  const auto found = recorded_.find(IdOf(call.address));
+  const auto found = recorded_.find(IdOf(address));
   RecordedCall* const recorded = found == recorded_.end() ? nullptr : &found->second;
-  const api::RangeCall* const watch = WatchIn(call);
-  if (MustHold(call, recorded)) {
-    held_.push_back(std::move(call));
-  } else if (plan_.refuses_calls || (plan_.breaks_watches && watch != nullptr)) {
-    Reply(call.address, InjectedRefusal());
-  } else if (watch != nullptr && watch->count_only && !is_native) {
-    Reply(call.address, api::RangePart{.revision = machine_->revision()});  // An announcement.
-  } else {
-    if (recorded != nullptr && recorded->record.is_breakpoint && recorded->record.may_be_stale &&
-        plan_.action == Action::kServeStale) {
-      MakeStale(&call, recorded);
-    }
-    return call;
+  if (MustHold(*call, recorded)) {
+    held_.push_back(std::move(*call));
+    return false;
   }
-  return std::nullopt;
+  if (plan_.refuses_calls) {
+    Reply(address, InjectedRefusal());
+    return false;
+  }
+  if (const api::RangeCall* const watch = WatchIn(*call)) {
+    last_watch_activity_ = system::MonotonicNow();
+    if (watch->count_only && !is_native) {  // The etcd port announces a watch.
+      Reply(address, api::RangePart{.revision = machine_->revision()});
+      return false;
+    }
+  }
+  if (recorded != nullptr && recorded->record.is_breakpoint && recorded->record.may_be_stale &&
+      plan_.action == Action::kServeStale) {
+    return MakeStale(call, recorded);
+  }
+  return true;
 }
 
 bool ClientFaults::MustHold(const door::InboundCall& call, const RecordedCall* recorded) const {
@@ -230,19 +246,27 @@ bool ClientFaults::MustHold(const door::InboundCall& call, const RecordedCall* r
          (record.kind == CallKind::kWatch && plan_.breaks_watches);
 }
 
-void ClientFaults::MakeStale(door::InboundCall* call, RecordedCall* recorded) {
+bool ClientFaults::MakeStale(door::InboundCall* call, RecordedCall* recorded) {
   if (const auto* read = std::get_if<api::StaleRead>(&call->body)) {
     recorded->needs_answer = true;
     call->body = api::RangeCall{.from = read->key, .to = api::KeyAfter(read->key), .stale = true};
   }
   auto& range = std::get<api::RangeCall>(call->body);
-  range.view = api::View::kAt;
   range.revision = recorded->record.revision - 1;
+  if (!range.transaction.empty()) {
+    // If an answer has no results, the port reads the keys at the answer's revision (api/ops/transact.h).
+    recorded->record.outcome =
+        "the keys as they were at revision " + std::to_string(range.revision);
+    Reply(call->address, api::Answer{.message = {}, .value = {}, .revision = range.revision});
+    return false;
+  }
+  range.view = api::View::kAt;
   range.goes_on = true;  // A compaction since the call's arrival must not fail it.
+  return true;
 }
 
 void ClientFaults::ReplyWithRange(const door::ReturnAddress& to, api::RangePart&& part) {
-  if (is_crash_test_ || broken_watches_.contains(IdOf(to))) {
+  if (is_crash_test_) {
     return Reply(to, std::move(part));
   }
   watches_.erase(IdOf(to));
@@ -253,17 +277,14 @@ void ClientFaults::Reply(const door::ReturnAddress& to, const api::ReplyBody& bo
   const CallId id = IdOf(to);
   const auto* const part = std::get_if<api::RangePart>(&body);
   if (watches_.erase(id) != 0 && part != nullptr && !part->entries.empty()) {
-    last_event_ = system::MonotonicNow();
-  }
-  if (broken_watches_.erase(id) != 0) {
-    return Reply(to, InjectedRefusal());
+    last_watch_activity_ = system::MonotonicNow();
   }
   auto entry = recorded_.extract(id);
   if (entry.empty() || entry.mapped().is_retransmission) {
     return Doors::Reply(to, body);
   }
   api::CallRecord& record = entry.mapped().record;
-  record.outcome = DescribeReply(record.kind, body);
+  record.outcome = record.outcome.empty() ? DescribeReply(record.kind, body) : record.outcome;
   if (record.is_breakpoint && plan_.action == Action::kHoldReply) {
     held_reply_.emplace(to, body);
   } else if (entry.mapped().needs_answer && part != nullptr) {

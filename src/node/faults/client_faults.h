@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -34,20 +35,17 @@ class ClientFaults final : public door::Doors {
   void BreakWatches() override;
 
   [[nodiscard]] bool MayReceive() override { return !released_.empty() || Doors::MayReceive(); }
-  void Tend() override;
   std::optional<door::InboundCall> Next() override;
   void Reply(const door::ReturnAddress& to, const api::ReplyBody& body) override;
   void ReplyWithRange(const door::ReturnAddress& to, api::RangePart&& part) override;
+  void Defer(door::InboundCall call) override;
+  void ServeDeferred(const std::function<std::size_t(door::InboundCall&)>& serve,
+                     const std::function<bool()>& time_is_up) override;
   void SetFacts(const door::NodeFacts& facts) override;
   void ListInterrupted(std::vector<door::ReturnAddress>* calls) override;
 
  private:
   using CallId = std::tuple<std::size_t, std::uint64_t, std::uint64_t>;  // Port, connection, call.
-  /// A watch's call that the engine has not answered yet.
-  struct WatchCall {
-    door::ReturnAddress address;
-    Micros expires = 0;  // The native port drops the calls of a closed connection without a reply.
-  };
   struct RecordedCall {
     api::CallRecord record;
     bool is_retransmission = false;
@@ -60,20 +58,21 @@ class ClientFaults final : public door::Doors {
   void Intercept(const door::ReturnAddress& from, const std::string& encoded);
   void Record(const door::InboundCall& call);
   void Report(api::CallRecord record);
-  /// Holds the call, answers it, or returns it for the engine.
-  [[nodiscard]] std::optional<door::InboundCall> Route(door::InboundCall call);
+  /// Returns true if the engine must serve the call now. Otherwise holds it or answers it.
+  [[nodiscard]] bool Route(door::InboundCall* call);
   [[nodiscard]] bool MustHold(const door::InboundCall& call, const RecordedCall* recorded) const;
-  static void MakeStale(door::InboundCall* call, RecordedCall* recorded);
+  /// Makes the read see the revision before its arrival. Returns as Route does.
+  [[nodiscard]] bool MakeStale(door::InboundCall* call, RecordedCall* recorded);
   [[nodiscard]] bool HasWatch() const;
+  [[nodiscard]] bool BreaksWatches() const;
 
   const kv::StateMachine* const machine_;
   const bool is_crash_test_;
   std::uint64_t test_connection_ = 0;
   std::uint64_t cutting_connection_ = 0;
-  std::map<CallId, WatchCall> watches_;
-  std::set<CallId> broken_watches_;
-  Micros last_event_ = 0;  // A watch has no open call for a moment after each event.
-  Micros next_sweep_ = 0;
+  std::map<CallId, door::ReturnAddress> watches_;  // The calls of watches that the engine has.
+  Micros last_watch_activity_ = 0;  // A watch has no call there for a moment after each event.
+  Micros breaks_watches_until_ = 0;
 
   api::Interception plan_;
   std::uint32_t matches_ = 0;             // Calls that count toward the breakpoint.
