@@ -64,6 +64,15 @@ TEST(Write, IsSentAgainAndAppliedOnce) {
   EXPECT_EQ(node.Present().at(0).version, 1U);
 }
 
+TEST(Write, IsNotSentAgainAfterAnInjectedRefusal) {
+  FakeNode node;
+  Write write(&node.session, PutOf("v"));
+  Transmit(&node, &write);
+  write.Take(api::AnswerOf({Code::kUnavailable, "injected", Reason::kInjectedFault}));
+  EXPECT_EQ(write.Next(node.now).kind, Kind::kEnd);
+  EXPECT_EQ(write.status().code(), Code::kUnavailable);
+}
+
 TEST(Write, IsNeverSentAgainAfterCancelOrItsDeadline) {
   for (const bool cancels : {false, true}) {
     FakeNode node;
