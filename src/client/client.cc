@@ -288,7 +288,7 @@ OperationResult Client::ReadPart(const api::RangeCall& range, NodeId node) {
 
 Status Client::Scan(const api::RangeCall& range, bool descending, NodeId node,
                     const std::function<void(const api::Entry&)>& visit, RangeRead* read) {
-  if (range.from.size() > kMaxKeyBytes || range.to.size() > kMaxKeyBytes + 1) {
+  if (range.from.size() > kMaxKeyBytes + 1 || range.to.size() > kMaxKeyBytes + 1) {
     return Status::Usage("the bounds of a range are keys, and a key has at most " +
                          std::to_string(kMaxKeyBytes) + " bytes");
   }

@@ -26,6 +26,10 @@ Scan::Scan(Query query, const Terms& terms) : Compound(terms), query_(std::move(
 
 Scan::~Scan() = default;
 
+bool Scan::IsAtLastOutput() const {
+  return source_->ended() || summary_.returned == query_.shape.limit;
+}
+
 void Scan::Restart() {
   Reset();
   source_.reset();

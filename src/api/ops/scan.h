@@ -19,6 +19,8 @@ class Scan final : public Compound {
   ~Scan() override;
 
   [[nodiscard]] const Summary& summary() const { return summary_; }
+  /// With an output: true if it is certainly the last one. False does not promise another output.
+  [[nodiscard]] bool IsAtLastOutput() const;
   /// Begins again, at the same revision if one was read: the entries and the summary will be the same,
   /// though the outputs may be cut elsewhere.
   void Restart();

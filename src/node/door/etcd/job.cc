@@ -90,9 +90,15 @@ void Job::DriveWithRoom() {
   } else if (next_bytes_) {
     task_.Stop();
     channel_->AwaitRoom(*std::exchange(next_bytes_, std::nullopt), [this] { Drive(); });
+  } else if (held_ > kNeedsNoRoom) {
+    channel_->AwaitRoom(std::exchange(held_, 0), [this] { task_.Resume(); });
   } else {
     task_.Resume();
   }
+}
+
+void Job::Hold(std::size_t bytes) {
+  held_ = has_sent_ ? 0 : bytes;  // Send has reserved capacity for the output after its own.
 }
 
 void Job::Send(const Message& message, std::size_t next_bytes) {

@@ -66,6 +66,9 @@ class Job {
   /// For `take` in a call with many responses: sends one, ahead of the `response` of Serve. The op goes on
   /// when the client has room for `next_bytes` more.
   void Send(const Message& message, std::size_t next_bytes);
+  /// For `take`, instead of Send: the `response` of Serve has taken the output, and has so many bytes now.
+  /// The op goes on when the client has capacity for them.
+  void Hold(std::size_t bytes);
   /// Runs the op, and makes the response of its output. The `response` of Serve is no longer valid.
   /// The op begins when it has one of the `places`; null: at once.
   template <typename Kind>
@@ -129,6 +132,7 @@ class Job {
   bool has_sent_ = false;
   std::vector<std::unique_ptr<Message>> unsent_;  // of the first output, until there is room
   std::optional<std::size_t> next_bytes_;
+  std::size_t held_ = 0;  // bytes that Hold has not reserved yet
   // For Await.
   std::shared_ptr<void> handle_;
   // For Stream.

@@ -61,18 +61,57 @@ void AddToRange(Job* job, ops::Scan* scan, Job::Stage stage, RangeResponse* piec
   }
 }
 
+/// Responds with one RangeResponse, which may be wrapped in a RangeStreamResponse.
+Refusal StreamRange(Job* job, ops::Query query, bool is_wrapped) {
+  Places* const places = NeedsPlace(query.shape) ? &job->port().sorts : nullptr;
+  auto* const scan = job->Make<ops::Scan>(std::move(query));
+  return job->Stream(scan, places, [job, scan, is_wrapped](Job::Stage stage, Outline* outline) {
+    if (is_wrapped && stage == Job::Stage::kHead) {
+      outline->Open(etcdserverpb::RangeStreamResponse::kRangeResponseFieldNumber);
+    }
+    AddToRange(job, scan, stage, outline->Piece<RangeResponse>());
+  });
+}
+
+/// Takes an output of the scan. The last keys stay in `chunk`, because Kubernetes stops reading when
+/// its page is full, and needs the header, `more` and `count` by then.
+void SendChunk(Job* job, ops::Scan* scan, etcdserverpb::RangeStreamResponse* chunk) {
+  constexpr std::size_t kMostHeldBackBytes = 16 * 1024;  // No reservation covers them.
+  auto* const kvs = chunk->mutable_range_response()->mutable_kvs();
+  Fill(&scan->entries(), kvs);
+  if (scan->IsAtLastOutput()) {
+    return job->Hold(chunk->ByteSizeLong());
+  }
+  // At a past revision, the rest of the range may turn out to be empty.
+  etcdserverpb::RangeStreamResponse next;
+  if (kvs->rbegin()->ByteSizeLong() <= kMostHeldBackBytes) {
+    next.mutable_range_response()->mutable_kvs()->AddAllocated(kvs->ReleaseLast());
+  }
+  if (!kvs->empty()) {
+    job->Send(*chunk, chunk->ByteSizeLong());
+  }
+  chunk->Swap(&next);
+}
+
+/// Returns the least possible key that is not below the bound; empty: there is none.
+std::string LeastKeyFrom(const std::string& bound) {
+  return bound.size() <= kMaxKeyBytes ? bound : api::EndOfPrefix(bound.substr(0, kMaxKeyBytes));
+}
+
 }  // namespace
 
 Refusal SpanOf(const std::string& key, const std::string& end, api::KeySpan* span) {
   if (key.empty()) {
     return Refuse(GrpcCode::kInvalidArgument, "key is not provided");
   }
-  if (key.size() > kMaxKeyBytes || end.size() > kMaxKeyBytes) {
-    return TooLarge();
+  span->from = LeastKeyFrom(key);
+  if (end.empty()) {
+    return key.size() > kMaxKeyBytes ? TooLarge() : Refusal();
   }
-  span->from = key;
-  if (!end.empty()) {
-    span->to = end == std::string(1, '\0') ? std::string() : end;
+  // A bound may be longer than a key: the next page begins at the last key with a zero byte appended.
+  span->to = end == std::string(1, '\0') ? std::string() : LeastKeyFrom(end);
+  if (key.size() > kMaxKeyBytes && (span->from.empty() || span->from == span->to)) {
+    span->to = span->from = key.substr(0, kMaxKeyBytes);  // empty, and within the caller's prefix
   }
   return {};
 }
@@ -117,11 +156,7 @@ Refusal Serve(Job* job, const RangeRequest& request, RangeResponse* /*response*/
   if (Refusal refusal = QueryOfRange(request, &query); !refusal.ok()) {
     return refusal;
   }
-  Places* const places = NeedsPlace(query.shape) ? &job->port().sorts : nullptr;
-  auto* const scan = job->Make<ops::Scan>(std::move(query));
-  return job->Stream(scan, places, [job, scan](Job::Stage stage, Outline* outline) {
-    AddToRange(job, scan, stage, outline->Piece<RangeResponse>());
-  });
+  return StreamRange(job, std::move(query), /*is_wrapped=*/false);
 }
 
 Refusal Serve(Job* job, const RangeRequest& request, etcdserverpb::RangeStreamResponse* response) {
@@ -129,15 +164,15 @@ Refusal Serve(Job* job, const RangeRequest& request, etcdserverpb::RangeStreamRe
   if (Refusal refusal = QueryOfRange(request, &query); !refusal.ok()) {
     return refusal;
   }
-  if (query.shape.sort != ops::SortBy::kKey || query.shape.descending) {
+  const bool is_sorted = query.shape.sort != ops::SortBy::kKey;
+  if (query.shape.descending || (is_sorted && request.sort_order() != RangeRequest::NONE)) {
     return {GrpcCode::kUnimplemented, "RangeStream does not support custom sort orders"};
   }
+  if (is_sorted) {
+    return StreamRange(job, std::move(query), /*is_wrapped=*/true);
+  }
   auto* const scan = job->Make<ops::Scan>(std::move(query));
-  const auto send = [job, scan] {
-    etcdserverpb::RangeStreamResponse part;
-    AddToRange(job, scan, Job::Stage::kOutput, part.mutable_range_response());
-    job->Send(part, part.ByteSizeLong());
-  };
+  const auto send = [job, scan, response] { SendChunk(job, scan, response); };
   return job->Run(send, [job, scan, response] {
     AddToRange(job, scan, Job::Stage::kHead, response->mutable_range_response());
     AddToRange(job, scan, Job::Stage::kTail, response->mutable_range_response());

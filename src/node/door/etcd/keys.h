@@ -32,7 +32,7 @@ void Fill(std::vector<api::Entry>* entries,
 
 Refusal Serve(Job* job, const etcdserverpb::RangeRequest& request,
               etcdserverpb::RangeResponse* response);
-/// Reads the range once, and sends each part as a response of its own.
+/// Reads the range once, and sends each part as a response of its own. A sorted range is one response.
 Refusal Serve(Job* job, const etcdserverpb::RangeRequest& request,
               etcdserverpb::RangeStreamResponse* response);
 

@@ -55,6 +55,20 @@ class RemoteApiTest : public ::testing::Test {
     range.set_range_end("large0");
     return range;
   }
+  /// Reads a RangeStream as Kubernetes does, which stops as soon as it has the keys that it expects.
+  void ExpectTheLastKeysToCompleteTheRange(const etcdserverpb::RangeRequest& range) {
+    SCOPED_TRACE(range.ShortDebugString().substr(0, 200));
+    const auto whole = Finish<etcdserverpb::RangeResponse>(Start("KV/Range", range));
+    const Client::Reply reply = End(Start("KV/RangeStream", range));
+    ASSERT_EQ(reply.code, "0") << reply.text;
+    etcdserverpb::RangeStreamResponse sum;
+    std::size_t read = 0;
+    while (read == 0 || sum.range_response().kvs_size() < whole.kvs_size()) {
+      ASSERT_TRUE(sum.MergeFromString(reply.messages.at(read++)));
+    }
+    EXPECT_EQ(read, reply.messages.size());
+    EXPECT_TRUE(sum.range_response().SerializeAsString() == whole.SerializeAsString());
+  }
   /// Lets the node refuse a put for want of a leader, ends the call by `end`, and gives the node a leader.
   void AbandonPut(const Client::Headers& headers, const std::function<void(std::int32_t)>& end) {
     door_.Intercept([this](const InboundCall& call) {
@@ -141,6 +155,48 @@ TEST_F(RemoteApiTest, ThePartsOfARangeStreamAddUpToTheRange) {
   EXPECT_EQ(End(Start("KV/RangeStream", range)).code, "11");
   range.set_sort_order(etcdserverpb::RangeRequest::DESCEND);
   EXPECT_EQ(End(Start("KV/RangeStream", range)).code, "12");
+}
+
+TEST_F(RemoteApiTest, HeaderMoreAndCountOfARangeStreamComeWithItsLastKeys) {
+  etcdserverpb::RangeRequest range = PutLarge(6);
+  for (const bool keys_only : {false, true}) {
+    for (const int revision : {0, 1, 5}) {
+      for (const int limit : {0, 1, 2, 5, 6, 7}) {
+        range.set_keys_only(keys_only);
+        range.set_revision(revision);
+        range.set_limit(limit);
+        ExpectTheLastKeysToCompleteTheRange(range);
+      }
+    }
+  }
+}
+
+TEST_F(RemoteApiTest, ARangeStreamEndsWithKeysThoughTheNodesLastPartIsEmpty) {
+  door_.Intercept([](const InboundCall& call) -> std::optional<api::ReplyBody> {
+    const auto* const range = std::get_if<api::RangeCall>(&call.body);
+    if (range == nullptr || range->from != "a") {
+      return std::nullopt;
+    }
+    return api::RangePart{.entries = {{.key = "a1", .value = {}}, {.key = "a2", .value = {}}},
+                          .next = "a3",
+                          .revision = 1};
+  });
+  etcdserverpb::RangeRequest range;
+  range.set_key("a");
+  range.set_range_end("b");
+  ExpectTheLastKeysToCompleteTheRange(range);
+}
+
+TEST_F(RemoteApiTest, ARangeStreamWithASortTargetAndNoOrderIsSortedLikeARange) {
+  etcdserverpb::RangeRequest range = PutLarge(6);
+  door_.Put("large/100", "newest");
+  range.set_sort_target(etcdserverpb::RangeRequest::MOD);
+  for (const int limit : {0, 2}) {
+    range.set_limit(limit);
+    ExpectTheLastKeysToCompleteTheRange(range);
+  }
+  range.set_sort_order(etcdserverpb::RangeRequest::ASCEND);
+  EXPECT_EQ(End(Start("KV/RangeStream", range)).code, "12") << "as in etcd";
 }
 
 TEST_F(RemoteApiTest, ARangeStreamWaitsForItsReaderAndKeepsItsRevision) {
