@@ -7,6 +7,7 @@ import os
 import subprocess
 
 from harness.case import SharedClusterTest
+from harness.etcd_port import EtcdPort
 from harness.tools import require
 
 
@@ -46,6 +47,36 @@ class EtcdDoor(SharedClusterTest):
         self.assertEqual(self.ask("lease/keepalive", {"ID": lease}, node=2)["result"]["TTL"], "60")
         self.ask("lease/revoke", {"ID": lease})
         self.assertIsNone(self.cluster.get("shared/a"))
+
+    def test_a_list_is_paged_past_the_longest_keys(self):
+        def encoded(**fields):
+            return {name: base64.b64encode(data).decode() for name, data in fields.items()}
+
+        def in_a_transaction(request):
+            done = self.ask("kv/txn", {"success": [{"request_range": request}]})
+            return done["responses"][0]["response_range"]
+
+        keys = [b"\xff" + b"a" * 4095, b"\xff" + b"a" * 4094 + b"b", b"\xffb", b"\xff" * 4096]
+        for key in keys:
+            self.ask("kv/put", encoded(key=key))
+        for read in (lambda request: self.ask("kv/range", request), in_a_transaction):
+            for i, key in enumerate(keys):
+                after = read({**encoded(key=key + b"\0", range_end=b"\0"), "limit": 1})
+                self.assertEqual([base64.b64decode(one["key"]) for one in after.get("kvs", [])],
+                                 keys[i + 1:i + 2])
+                up_to = read(encoded(key=keys[0], range_end=key + b"\0"))
+                self.assertEqual(up_to["count"], str(i + 1))
+        listed = self.cluster.cairn("get", keys[0] + b"+", "--from-key", "--count")
+        self.assertEqual(listed.text, "3\n", listed)
+        rest = encoded(key=keys[0] + b"\0", range_end=b"\0")
+        self.assertEqual(self.ask("kv/deleterange", rest)["deleted"], "3")
+        self.assertEqual(self.post("kv/put", encoded(key=keys[0] + b"\0"))[0], 400)
+
+    def test_a_cluster_without_keys_has_no_users_and_no_roles(self):
+        for kind in ("user", "role"):
+            self.assertEqual(list(self.ask(f"auth/{kind}/list", {})), ["header"])
+            done = EtcdPort(self.cluster, 1).ctl(kind, "list")
+            self.assertEqual((done.returncode, done.stdout), (0, ""), done.stderr)
 
     def test_all_nodes_end_reads_of_a_compacted_past_and_hash_alike(self):
         key = {"key": base64_of("compacted")}

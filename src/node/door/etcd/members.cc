@@ -142,6 +142,14 @@ Refusal Serve(Job* job, const etcdserverpb::AuthStatusRequest& /*request*/,
   return job->HeadNow(response->mutable_header());
 }
 
+Refusal Serve(Job* job, const etcdserverpb::AuthListRequest& /*request*/,
+              etcdserverpb::AuthListResponse* response) {
+  return job->port().bridge().has_keys()
+             ? Refuse(GrpcCode::kUnimplemented,
+                      std::string("this list is not served by cairn") + kUsersAdvice)
+             : job->HeadNow(response->mutable_header());
+}
+
 Refusal Serve(Job* job, const etcdserverpb::AuthenticateRequest& request,
               etcdserverpb::AuthenticateResponse* response) {
   const Bridge& bridge = job->port().bridge();

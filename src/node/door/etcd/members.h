@@ -50,6 +50,9 @@ Refusal Serve(Job* job, const etcdserverpb::MoveLeaderRequest& request,
 /// Whether the cluster has keys. Anybody may ask, as from etcd 3.7 on.
 Refusal Serve(Job* job, const etcdserverpb::AuthStatusRequest& request,
               etcdserverpb::AuthStatusResponse* response);
+/// Lists no users or roles if the cluster has no keys, and is refused otherwise.
+Refusal Serve(Job* job, const etcdserverpb::AuthListRequest& request,
+              etcdserverpb::AuthListResponse* response);
 /// What a client calls first if it has a name and a password. Its token is the password.
 Refusal Serve(Job* job, const etcdserverpb::AuthenticateRequest& request,
               etcdserverpb::AuthenticateResponse* response);
