@@ -21,6 +21,8 @@ constexpr std::size_t kBatchBytes = 256 * 1024;
 constexpr std::size_t kOneReadBytes = engine::kLargePartBytes + 2 * kMaxValueBytes;
 // While a watch catches up, the barrier moves on this often, so that the others get their events.
 constexpr Micros kBarrierTime = kSecond;
+// A request for progress that waits for the store polls it at doubling intervals, up to kBarrierTime.
+constexpr Micros kFirstPoll = 1'000;
 // An idle watch asks the node again this often, unless it must notice a lost leader or report progress.
 constexpr std::uint32_t kIdleWaitMs = 10'000;
 
@@ -146,7 +148,7 @@ void WatchStream::Serve(const Incoming& incoming) {
     yields_ = true;  // A barrier takes a look at every watch.
     asked_again_ = barrier_.has_value();
     if (!barrier_) {
-      SetBarrier(StoreRevision());
+      SetBarrier();
     }
   } else if (const auto found = watches_.find(request.cancel_request().watch_id());
              request.has_cancel_request() && found != watches_.end()) {
@@ -188,15 +190,17 @@ void WatchStream::Create(etcdserverpb::WatchCreateRequest* request) {
     return Send(-1, now, &message);
   }
   Send(id, now, &message);
-  if (barrier_ && *barrier_ < now) {
-    SetBarrier(now);  // A lower report would make the client resume this watch before its start.
-  }
   if (!channel_->context().needs_leader && !request->progress_notify()) {
     query.wait_ms = kIdleWaitMs;
   }
   port_->watches.budget.Take(caller);
-  Follow(&watches_.try_emplace(id, port_->runner, channel_->context().caller, *request, query)
-              .first->second);
+  Watch& watch =
+      watches_.try_emplace(id, port_->runner, channel_->context().caller, *request, query)
+          .first->second;
+  Follow(&watch);
+  if (barrier_ && *barrier_ < std::max(now, watch.revision)) {
+    SetBarrier();  // A lower report would make the client resume this watch before its start.
+  }
 }
 
 void WatchStream::Remove(Watch* watch, Revision revision, Response* message) {
@@ -283,7 +287,8 @@ void WatchStream::TakeChanges(Watch* watch, std::size_t grant) {
   Response message = watch->TakeEvents(last, watch->op.compacted());
   const Micros now = Loop::now();
   if (message.events().empty() &&
-      (!watch->wants_progress || now - watch->last_message < port_->facts.progress_every)) {
+      (!watch->wants_progress || now - watch->last_message < port_->facts.progress_every ||
+       StoreRevision() < watch->revision)) {
     Reach(watch, last);
     return is_large && large_ ? Stall(watch, kBatchBytes) : Follow(watch);
   }
@@ -386,10 +391,20 @@ void WatchStream::Stall(Watch* watch, std::size_t bytes) {
   stalled_.push_back({watch->id, bytes + std::min(2 * bytes, engine::kLargePartBytes)});
 }
 
-void WatchStream::SetBarrier(Revision revision) {
-  barrier_ = revision;
+void WatchStream::SetBarrier(Micros waited) {
+  const Revision revision = StoreRevision();
+  const bool is_early = std::ranges::any_of(
+      watches_, [revision](const auto& entry) { return entry.second.revision > revision; });
+  const Micros pause = is_early ? std::clamp(waited, kFirstPoll, kBarrierTime) : kBarrierTime;
   barrier_timer_ =
-      port_->bridge().loop().After(kBarrierTime, [this] { SetBarrier(StoreRevision()); });
+      port_->bridge().loop().After(pause, [this, waited = is_early ? waited + pause : 0] {
+        SetBarrier(waited);
+        Advance();
+      });
+  if (is_early) {
+    return LiftBarrier();
+  }
+  barrier_ = revision;
   for (auto& [id, watch] : watches_) {
     if (watch.revision >= revision) {
       continue;
@@ -406,16 +421,18 @@ void WatchStream::SetBarrier(Revision revision) {
 void WatchStream::TellProgress() {
   while (barrier_ && behind_.empty() && !large_) {
     Response message;
-    Send(-1, *std::exchange(barrier_, std::nullopt), &message);
+    Send(-1, *barrier_, &message);
     barrier_timer_.Cancel();
-    if (std::exchange(asked_again_, false)) {
-      SetBarrier(StoreRevision());
-      continue;
-    }
-    for (auto& [id, watch] : watches_) {
-      if (watch.state == Watch::State::kResting) {
-        Follow(&watch);
-      }
+    std::exchange(asked_again_, false) ? SetBarrier() : LiftBarrier();
+  }
+}
+
+void WatchStream::LiftBarrier() {
+  barrier_.reset();
+  behind_.clear();
+  for (auto& [id, watch] : watches_) {
+    if (watch.state == Watch::State::kResting) {
+      Follow(&watch);
     }
   }
 }

@@ -8,7 +8,8 @@
 // Progress. A client resumes every watch after the revision of a progress report, so the report must lie
 // neither below an event that was sent nor above one that is still to come. A request for progress therefore
 // sets a barrier at the store's revision. The watches that are behind it catch up without waiting for
-// changes, and no watch sends an event beyond it until the report is out.
+// changes, and no watch sends an event beyond it until the report is out. The report must not lie before
+// the start of a watch either, so the barrier is not set until the store has reached all starts.
 
 #include <cstddef>
 #include <cstdint>
@@ -84,7 +85,11 @@ class WatchStream final : public Receiver, public std::enable_shared_from_this<W
   /// The watch goes on when there is room for a message of about this size.
   void Stall(Watch* watch, std::size_t bytes);
 
-  void SetBarrier(Revision revision);
+  /// Sets the barrier at the store's revision, or tries again later if a watch is ahead of the store.
+  /// `waited` is the time since the first try.
+  void SetBarrier(Micros waited = 0);
+  /// Removes the barrier, and resumes the watches that rest at it.
+  void LiftBarrier();
   /// Reports progress if all watches have reached the barrier.
   void TellProgress();
 

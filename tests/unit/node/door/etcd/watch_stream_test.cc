@@ -242,7 +242,7 @@ class WatchStreamTest : public ::testing::Test {
     if (auto* failure = std::get_if<api::Answer>(&*reply)) {
       failure->revision = compacted_;
     } else if (const auto& part = std::get<api::RangePart>(*reply);
-               part.entries.empty() && range->wait_ms > 0 &&
+               waits_ && part.entries.empty() && range->wait_ms > 0 &&
                part.revision >= bridge_.facts().revision) {
       return std::nullopt;
     }
@@ -255,6 +255,7 @@ class WatchStreamTest : public ::testing::Test {
   testing::MemoryNode node_;
   Sequence sequence_ = 0;
   std::atomic<bool> withholds_ = false;
+  std::atomic<bool> waits_ = true;  // False: each wait for changes runs out at once.
   std::atomic<Revision> compacted_ = 0;
   std::atomic<int> replies_ = 0;
   Bridge bridge_{{}};
@@ -415,6 +416,47 @@ TEST_F(WatchStreamTest, ProgressNeverLiesBeforeTheStartOfANewWatch) {
   EXPECT_EQ(Messages(2)[1].header().revision(), 3);
   withholds_ = false;
   EXPECT_EQ(UntilProgress().back().header().revision(), 3);
+}
+
+// The client has read revision 4 at a node that is ahead. It resumes after each reported revision.
+TEST_F(WatchStreamTest, ProgressWaitsUntilTheNodeHasReachedTheStartOfEachWatch) {
+  Send({Key("a"), Key("b", 5), Progress()});
+  Messages(2);
+  Put("a", "1");
+  EXPECT_EQ(Messages(3)[2].events_size(), 1) << "the other watches go on meanwhile";
+  Put("b", "1");
+  Put("b", "2");
+  EXPECT_EQ(UntilProgress().back().header().revision(), 4);
+}
+
+TEST_F(WatchStreamTest, AWatchThatStartsInTheFutureDefersAnOpenRequestForProgress) {
+  withholds_ = true;
+  Put("late", "1");
+  Send({Key("late", 1), Progress(), Key("b", 4)});
+  Messages(2);
+  withholds_ = false;
+  EXPECT_EQ(Messages(3)[2].events_size(), 1);
+  Put("a", "1");
+  EXPECT_EQ(UntilProgress().back().header().revision(), 3);
+}
+
+TEST_F(WatchStreamTest, ProgressComesOnceTheWatchThatStartsInTheFutureIsCancelled) {
+  Send({Key("a"), Key("b", 1000), Progress(), Cancellation(1)});
+  const std::vector<WatchResponse> messages = UntilProgress();
+  ASSERT_EQ(messages.size(), 4U);
+  EXPECT_TRUE(messages[2].canceled());
+  EXPECT_EQ(messages[3].header().revision(), 1);
+}
+
+TEST_F(WatchStreamTest, PeriodicProgressNeverLiesBeforeTheStartOfItsWatch) {
+  OnLoop([this] { port_.facts.progress_every = 0; });
+  waits_ = false;
+  WatchRequest request = Key("a", 3);
+  request.mutable_create_request()->set_progress_notify(true);
+  Send({request});
+  Await([this] { return replies_ >= 3; });
+  Put("other", "1");
+  EXPECT_EQ(Messages(2)[1].header().revision(), 2);
 }
 
 TEST_F(WatchStreamTest, AllChangesOfARevisionAreInOneMessage) {
