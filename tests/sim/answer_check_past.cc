@@ -180,7 +180,8 @@ void AnswerCheck::AddEvents(Watched* watch, Revision revision, Entries events) {
         due.push_back(change);
       }
     }
-    return replay.Had(before.revision) && replay.Had(revision) && AreSame(told, due);
+    return revision >= before.revision && replay.Had(before.revision) && replay.Had(revision) &&
+           AreSame(told, due);
   };
   claims_.push_back({"a watch from revision " + std::to_string(before.revision) + " to " +
                          std::to_string(revision),

@@ -139,6 +139,14 @@ TEST_F(TwoErasTest, AWatchGoesOnOnlyFromARevisionThatWasKept) {
   EXPECT_FALSE(AgreesWithTheEras());
 }
 
+TEST_F(TwoErasTest, AWatchNeverReportsProgressBelowItsPosition) {
+  AnswerCheck::Watched watch{.since = 2, .revision = 2};
+  answers_.AddEvents(&watch, 2, {});
+  EXPECT_TRUE(AgreesWithTheEras());
+  answers_.AddEvents(&watch, 1, {});
+  EXPECT_FALSE(AgreesWithTheEras());
+}
+
 TEST_F(TwoErasTest, AWatchIsCutOffOnlyAtARevisionThatWasLost) {
   AnswerCheck::Watched lost{.revision = 3};
   answers_.AddCutOff(&lost, 3, 1001);
