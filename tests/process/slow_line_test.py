@@ -5,6 +5,7 @@ import signal
 
 from harness.case import ProcessTest, report_of
 from harness.cluster import wait_until
+from harness.etcd_port import EtcdPort
 from harness.ports import Ports
 from harness.slow_net import Proxy
 
@@ -90,6 +91,20 @@ class NarrowClientLine(_Lines):
             wait_until("the transfer has begun", lambda: proxy.carried() > 100_000)
             proxy.process.send_signal(signal.SIGSTOP)
             wait_until("another node has served", lambda: client.poll() == 0 or backup.exists())
+
+
+class NarrowEtcdLine(ProcessTest):
+    def test_a_put_of_etcdctl_outlasts_its_keepalive_and_the_timeout_of_a_body(self):
+        cluster = self.make_cluster(1, etcd=True).form()
+        ports = Ports(1)
+        self.addCleanup(ports.release)
+        Proxy(cluster, {ports[0]: cluster.etcd_port(1)}, bandwidth=3_000, chunk=1024)
+        etcd = EtcdPort(cluster, 1)
+        etcd.port = ports[0]
+        value = VALUE[:100_000]  # It takes 33 s.
+        done = etcd.ctl("put", "k", value)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(cluster.get("k"), value)
 
 
 class DistantClientLine(_Lines):

@@ -37,7 +37,7 @@ class Exchange {
   /// Lets the client send so many more bytes. Bytes of a streamed body count as the server's memory
   /// until they are released or the exchange is over, so a call with one message need not release
   /// any. At most `most_body_bytes` are unreleased. The server ends an exchange whose unfinished
-  /// body has had no first byte, or unreleased bytes and no Release, for `patience`.
+  /// body has had no first byte, or unreleased bytes and neither a Release nor progress, for `patience`.
   virtual void Release(std::size_t bytes) = 0;
   /// Lets the first byte of a streamed body come at any time.
   virtual void AllowIdleStart() = 0;

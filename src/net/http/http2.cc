@@ -109,6 +109,12 @@ class Http2 final : public Protocol {
     } else if (client_->is_surplus) {
       Drain();
     }
+    // A gRPC client closes a silent connection, and its ping may be queued behind a slow body.
+    if (const std::int32_t bytes = nghttp2_session_get_effective_recv_data_length(session_);
+        bytes > 0) {
+      (void)nghttp2_submit_window_update(session_, NGHTTP2_FLAG_NONE, 0, bytes);
+      client_->wake();
+    }
     for (auto& [id, entry] : streams_) {
       entry.stream->CheckBody(now);
       if (entry.lingers_until != 0 && now > entry.lingers_until &&

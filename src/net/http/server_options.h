@@ -44,7 +44,7 @@ struct ServerOptions {
   /// breaks off the replies that have been unread for longest.
   std::size_t most_reply_bytes = std::size_t{96} << 20;
   Micros head_patience = 10 * kSecond;  ///< For the rest of a head, once it has begun.
-  /// For a body, for the next request over HTTP/1.x, and for a client that reads nothing.
+  /// For the next 16 KiB of a body, for the next request over HTTP/1.x, and for a client that reads nothing.
   Micros patience = 30 * kSecond;
 };
 

@@ -133,6 +133,7 @@ void Stream::TakeBody(std::string_view piece, bool last) {
   }
   input_.received += piece.size();
   input_.held += piece.size();
+  input_.progress.Add(piece.size());
   input_.complete = last;
   if (!input_.streamed && input_.received > client_->site->options.most_body_bytes) {
     return Refuse(413, kBodyTooLarge);
@@ -197,8 +198,10 @@ void Stream::Release(std::size_t bytes) {
 void Stream::CheckBody(Micros now) {
   const bool rests =
       input_.streamed && (input_.received > 0 || input_.may_start_idle) && input_.held == 0;
+  const Micros timeout = client_->site->options.patience;
   if (!open() || input_.complete || rests || input_.awaited_since == 0 ||
-      now < input_.awaited_since + client_->site->options.patience) {
+      now < input_.awaited_since + timeout ||
+      (now < input_.progress.at + timeout && !client_->large_requests.is_in_the_way())) {
     return;
   }
   if (large_.waits()) {

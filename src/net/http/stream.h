@@ -49,7 +49,7 @@ struct Client {
   std::shared_ptr<const Peer> peer;  ///< As in Request.
 };
 
-/// When a client last read a fair amount, so that a trickle counts as nothing.
+/// When a client last read or sent a fair amount, so that a trickle counts as nothing.
 struct Progress {
   void Add(std::size_t more);
 
@@ -92,7 +92,7 @@ class Stream final : public Exchange, public std::enable_shared_from_this<Stream
   void Sent(std::size_t bytes);
   /// Whether bytes are unsent, and the client has read nothing of them since that time.
   [[nodiscard]] bool IsUnreadSince(Micros time) const;
-  /// Refuses the request if its body is late.
+  /// Refuses the request if its body has stalled, or is late and holds memory that others wait for.
   void CheckBody(Micros now);
   /// Answers in the handler's place, or breaks the reply off if it has begun.
   void Refuse(int status, const std::string& why);
@@ -123,6 +123,7 @@ class Stream final : public Exchange, public std::enable_shared_from_this<Stream
     std::size_t received = 0;
     std::size_t held = 0;
     Micros awaited_since = 0;
+    Progress progress;
   };
   struct Callbacks {
     std::function<void()> gone;

@@ -228,5 +228,57 @@ TEST_F(Http2PingTest, AFloodOfPingsEndsTheConnection) {
   EXPECT_TRUE(protocol_->over());
 }
 
+/// A request whose body has not arrived yet.
+class Http2SlowBodyTest : public Http2PingTest {
+ protected:
+  Http2SlowBodyTest() {
+    protocol_->Receive("\0\0\6\1\4\0\0\0\1\x83\x86\x84\1\1h"s);  // POST http://h/
+    std::this_thread::sleep_for(std::chrono::milliseconds(2));   // The body has a later time.
+    timeout_ = Loop::now() + site_.options.patience - 1;
+  }
+  void ReceiveBody(std::size_t bytes) {
+    const std::string length = {'\0', static_cast<char>(bytes >> 8), static_cast<char>(bytes)};
+    protocol_->Receive(length + "\0\0\0\0\0\1"s + std::string(bytes, 'v'));
+  }
+  bool IsRefusedAt(Micros now) {
+    protocol_->CheckTimes(now);
+    return Sent().find("did not come to its end") != std::string::npos;
+  }
+
+  Micros timeout_ =
+      0;  // Counted from the head it has passed, but counted from the body it has not.
+};
+
+TEST_F(Http2SlowBodyTest, ABodyThatMakesProgressGetsMoreTimeUntilItStalls) {
+  ReceiveBody(16 * 1024);
+  EXPECT_FALSE(IsRefusedAt(timeout_));
+  EXPECT_TRUE(IsRefusedAt(Loop::now() + site_.options.patience));
+}
+
+TEST_F(Http2SlowBodyTest, ATrickleGetsNoMoreTime) {
+  ReceiveBody(16 * 1024 - 1);
+  EXPECT_TRUE(IsRefusedAt(timeout_));
+}
+
+TEST_F(Http2SlowBodyTest, ProgressGivesNoMoreTimeWhileOthersWaitForTheMemory) {
+  Client other(&site_, [] {});
+  Pool::Claim held(&client_.large_requests);
+  Pool::Claim wanted(&other.large_requests);
+  held.Set(site_.options.most_request_bytes / 2);
+  wanted.Await(1, [] {});
+  ReceiveBody(16 * 1024);
+  EXPECT_TRUE(IsRefusedAt(timeout_));
+}
+
+// gRPC's clients close a silent connection, and their pings queue up behind the body.
+TEST_F(Http2SlowBodyTest, TheServerAcknowledgesTheBytesOfASlowBodyOnce) {
+  ReceiveBody(100);
+  (void)Sent();
+  protocol_->CheckTimes(Loop::now());
+  EXPECT_EQ(Sent(), "\0\0\4\10\0\0\0\0\0\0\0\0\x64"s) << "a WINDOW_UPDATE of 100 bytes";
+  protocol_->CheckTimes(Loop::now());
+  EXPECT_EQ(Sent(), "");
+}
+
 }  // namespace
 }  // namespace cairn::net::http::testing
