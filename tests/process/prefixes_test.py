@@ -111,15 +111,18 @@ class AppendPrefixes(_LimitedClient):
     RIGHTS = 'read_prefixes = ["conf/"]\nappend_prefixes = ["log/"]'
 
     def http(self, node_id, path, data=None):
+        return self.http_reply(node_id, path, data)[0]
+
+    def http_reply(self, node_id, path, data):
         request = urllib.request.Request(
             f"http://127.0.0.1:{self.cluster.http_port(node_id)}{path}", data,
             {"Authorization": f"Bearer {self.token}"})
         try:
             with urllib.request.urlopen(request, timeout=PATIENCE) as reply:
-                return reply.status
+                return reply.status, reply.read()
         except urllib.error.HTTPError as error:
             with error:
-                return error.code
+                return error.code, error.read()
 
     def test_a_put_creates_its_key_once_at_every_port_of_every_node(self):
         denied = "etcdserver: permission denied"
@@ -134,11 +137,44 @@ class AppendPrefixes(_LimitedClient):
             self.assertEqual(self.http(node_id, f"/put?key={keys[1]}", b"two"), 403)
             for key, previous in ((keys[2], False), (keys[3], True)):
                 key = base64.b64encode(key.encode()).decode()
-                for value, error in (("b25l", None), ("dHdv", denied)):
+                for value, code in (("b25l", None), ("dHdv", 6)):
                     reply = self.etcd(node_id, "kv/put", key=key, value=value, prev_kv=previous)
-                    self.assertEqual(reply.get("error"), error)
+                    self.assertEqual(reply.get("code"), code)
                 self.assertEqual(self.etcd(node_id, "kv/deleterange", key=key)["error"], denied)
             self.assertEqual([self.cluster.get(key) for key in keys], [b"one"] * 4)
+
+    def test_a_retry_can_tell_an_existing_key_from_a_forbidden_one(self):
+        for key in ("log/retried", "conf/retried"):
+            self.cluster.put(key, "v")
+        for key, code, reason in (("log/retried", 6, "key_exists"), ("conf/retried", 7, None)):
+            self.assertEqual(self.app("put", key, "v", "--json", code=7).json.get("reason"), reason)
+            for node_id in self.cluster.nodes:
+                put = {"key": base64.b64encode(key.encode()).decode()}
+                self.assertEqual(self.etcd(node_id, "kv/put", **put)["code"], code)
+                reply = self.etcd(node_id, "kv/txn", success=[{"request_put": put}])
+                self.assertEqual(reply["code"], code)
+                status, body = self.http_reply(node_id, f"/put?key={key}", b"v")
+                self.assertEqual((status, json.loads(body).get("reason")), (403, reason))
+
+    def test_a_repeated_batch_writes_and_counts_the_missing_keys(self):
+        self.app("batch", stdin=b"put log/batch/1 v\nput log/batch/3 v\n")
+        lines = b"put log/batch/1 v\nput log/batch/2 v\n\nput log/batch/3 v\nput log/batch/4 v\n"
+        report = self.app("batch", "--json", stdin=lines, code=7).json
+        self.assertEqual((report["executed"], report.get("key_exists")), (2, 2))
+        self.assertIn("line 1: ", report["message"])
+        self.assertEqual(self.cluster.get("log/batch/4"), b"v")
+        self.assertIn("4 refused for an existing key", self.app("batch", stdin=lines, code=7).err)
+
+    def test_a_batch_that_fails_counts_the_lines_that_ran_beside_the_failed_one(self):
+        lines = b"put conf/no v\nput log/beside v\n\nput log/later v\n"
+        report = self.app("batch", "--json", stdin=lines, code=7).json
+        self.assertEqual(report["executed"], 1)
+        self.assertEqual(self.cluster.get("log/beside"), b"v")
+        self.assertIsNone(self.cluster.get("log/later"))
+
+    def test_with_keys_the_lists_of_users_and_roles_are_not_served(self):
+        for kind in ("user", "role"):
+            self.assertEqual(self.etcd(1, f"auth/{kind}/list")["code"], 12)
 
     def test_a_transaction_appends_all_of_its_keys_or_none(self):
         self.app("txn", stdin=b"\nput log/a 1\nput log/b 1\n\n")

@@ -38,7 +38,9 @@ enum class Reason : std::uint8_t {
   kNeedsVersion = 2,    ///< kUsage: the request needs a higher cluster version.
   kNeedsArchive = 3,    ///< kCompacted: only an archive can supply the receipt's block.
   kWriteTimedOut = 4,   ///< The client has given up on a write. Nodes do not send this value.
-  kInjectedFault = 5,  ///< kUnavailable: a fault has refused the call, so a port does not retry it.
+  kKeyExists = 5,       ///< kDenied: the client may create the key, but the key exists.
+  /// kUnavailable: a fault has refused the call, so a port does not retry it.
+  kInjectedFault = 6,
 };
 
 /// "ok", "other", "usage", "not_found", "condition_failed", "unavailable", "unknown_outcome",

@@ -190,6 +190,9 @@ class BatchRun {
     return ended.ok() ? ended : EndAt(ended);
   }
 
+  /// Returns the outcome of the batch, given that of Run.
+  [[nodiscard]] Status Outcome(const Status& run) const { return run.ok() ? first_existing_ : run; }
+
   void Say(const Status& status) const {
     if (progress_) {
       *streams_.err << "\r\x1b[K";
@@ -204,6 +207,7 @@ class BatchRun {
                       {"executed", done_},
                       {"not_found", not_found_},
                       {"condition_failed", condition_failed_},
+                      {"key_exists", key_exists_},
                       {"deleted", deleted_},
                       {"lease_ended", lease_ended_}};
       if (!status.ok()) {
@@ -218,6 +222,9 @@ class BatchRun {
                   << (not_found_ > 0 ? ", " + text::CountText(not_found_) + " without a key" : "")
                   << (condition_failed_ > 0
                           ? ", " + text::CountText(condition_failed_) + " whose condition failed"
+                          : "")
+                  << (key_exists_ > 0
+                          ? ", " + text::CountText(key_exists_) + " refused for an existing key"
                           : "")
                   << (lease_ended_ > 0
                           ? ", " + text::CountText(lease_ended_) +
@@ -344,6 +351,7 @@ class BatchRun {
     const std::vector<client::OperationResult> results = client_->Run(operations);
     keys_.clear();
     bytes_ = 0;
+    Status failure;  // The lines ran concurrently, so those after a failed line count too.
     for (std::size_t i = 0; i < results.size(); ++i) {
       const client::OperationResult& result = results[i];
       const auto position = [&] { return BatchPosition(sent[i].number, sent[i].element); };
@@ -358,8 +366,17 @@ class BatchRun {
       const bool can_lack_its_key = operations[i].write != Op::kTxn;
       if (!result.ok() && result.code != Code::kConditionFailed &&
           !(can_lack_its_key && result.code == Code::kNotFound)) {
-        return {result.code,
-                position() + ": " + result.message + "; lines after it may have been executed"};
+        // A repeated batch finds the keys that its first run has created, and must get past them.
+        const bool exists = result.reason == Reason::kKeyExists;
+        key_exists_ += exists ? 1 : 0;
+        if (Status& first = exists ? first_existing_ : failure; first.ok()) {
+          first = {
+              result.code,
+              position() +
+                  (exists ? ": the key already exists, and this client may only create it"
+                          : ": " + result.message + "; lines after it may have been executed")};
+        }
+        continue;
       }
       ++done_;
       deleted_ += sent[i].is_delete && result.ok() ? 1 : 0;
@@ -375,9 +392,10 @@ class BatchRun {
       said_ = now;
       *streams_.err << "\r\x1b[K" << text::CountText(done_) << " lines" << std::flush;
     }
-    return held == sent.end() ? Status::Ok()
-                              : Status::Usage(BatchPosition(held->number, held->element) + ": " +
-                                              values.message());
+    return held == sent.end() || !failure.ok()
+               ? failure
+               : Status::Usage(BatchPosition(held->number, held->element) + ": " +
+                               values.message());
   }
 
   /// Prints what the line has read, and counts what its transaction has deleted.
@@ -438,6 +456,8 @@ class BatchRun {
   std::uint64_t not_found_ = 0;
   std::uint64_t condition_failed_ = 0;
   std::uint64_t lease_ended_ = 0;
+  std::uint64_t key_exists_ = 0;
+  Status first_existing_;  // The refusal of the first of those lines.
   Micros began_ = system::MonotonicNow();
   Micros said_ = began_;
 };
@@ -446,7 +466,7 @@ class BatchRun {
 
 int RunBatch(client::Client* client, const Streams& streams, bool json, bool progress) {
   BatchRun run(client, streams, json, progress);
-  const Status status = run.Run();
+  const Status status = run.Outcome(run.Run());
   run.Say(status);
   return Written(streams, status.code());
 }

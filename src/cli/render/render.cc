@@ -328,6 +328,9 @@ text::Json OperationJson(const Asked& asked, const client::OperationResult& resu
   if (!result.ok()) {
     json["message"] = result.message;
   }
+  if (result.reason == Reason::kKeyExists) {
+    json["reason"] = "key_exists";
+  }
   return json;
 }
 

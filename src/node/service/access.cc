@@ -56,6 +56,7 @@ void Access::TranslateAnswer(const engine::ReturnAddress& to, api::Answer* answe
   if (to.unconditional_op && answer->code == Code::kConditionFailed) {
     ++denied_;
     answer->code = Code::kDenied;
+    answer->reason = Reason::kKeyExists;
     answer->message =
         "the key already exists, and this client may only create keys under its append_prefixes; "
         "nothing was written: use a new key";

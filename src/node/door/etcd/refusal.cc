@@ -34,7 +34,9 @@ Refusal RefusalOf(const Status& status) {
     case Code::kFull:
       return Refuse(GrpcCode::kResourceExhausted, "mvcc: database space exceeded");
     case Code::kDenied:
-      return Refuse(GrpcCode::kPermissionDenied, "permission denied");
+      return status.reason() == Reason::kKeyExists
+                 ? Refuse(GrpcCode::kAlreadyExists, "key already exists")
+                 : Refuse(GrpcCode::kPermissionDenied, "permission denied");
     case Code::kUsage:
       return Refuse(GrpcCode::kInvalidArgument, status.message());
     case Code::kIntegrity:
@@ -57,6 +59,8 @@ int HttpStatusOf(GrpcCode code) {
       return 403;
     case GrpcCode::kNotFound:
       return 404;
+    case GrpcCode::kAlreadyExists:
+      return 409;
     case GrpcCode::kFailedPrecondition:
       return 412;
     case GrpcCode::kResourceExhausted:

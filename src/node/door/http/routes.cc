@@ -88,9 +88,13 @@ Reply Hangs(Micros since) {
 bool Refuses(Errand& errand, std::initializer_list<Status> statuses) {
   const auto* const why = std::ranges::find_if_not(statuses, &Status::ok);
   if (why != statuses.end()) {
-    errand.Send(
-        JsonError(StatusOf(why->code()), CodeName(why->code()),
-                  why->message().empty() ? api::DescribeOutcome(why->code()) : why->message()));
+    Json error{
+        {"error", std::string(CodeName(why->code()))},
+        {"message", why->message().empty() ? api::DescribeOutcome(why->code()) : why->message()}};
+    if (why->reason() == Reason::kKeyExists) {
+      error["reason"] = "key_exists";
+    }
+    errand.Send({.status = StatusOf(why->code()), .body = text::Dump(error) + "\n"});
   }
   return why != statuses.end();
 }
