@@ -137,22 +137,23 @@ class AppendPrefixes(_LimitedClient):
             self.assertEqual(self.http(node_id, f"/put?key={keys[1]}", b"two"), 403)
             for key, previous in ((keys[2], False), (keys[3], True)):
                 key = base64.b64encode(key.encode()).decode()
-                for value, code in (("b25l", None), ("dHdv", 6)):
+                for value, error in (("b25l", None), ("dHdv", f"{denied}: key already exists")):
                     reply = self.etcd(node_id, "kv/put", key=key, value=value, prev_kv=previous)
-                    self.assertEqual(reply.get("code"), code)
+                    self.assertEqual(reply.get("error"), error)
                 self.assertEqual(self.etcd(node_id, "kv/deleterange", key=key)["error"], denied)
             self.assertEqual([self.cluster.get(key) for key in keys], [b"one"] * 4)
 
     def test_a_retry_can_tell_an_existing_key_from_a_forbidden_one(self):
         for key in ("log/retried", "conf/retried"):
             self.cluster.put(key, "v")
-        for key, code, reason in (("log/retried", 6, "key_exists"), ("conf/retried", 7, None)):
+        for key, reason in (("log/retried", "key_exists"), ("conf/retried", None)):
+            error = "etcdserver: permission denied" + (": key already exists" if reason else "")
             self.assertEqual(self.app("put", key, "v", "--json", code=7).json.get("reason"), reason)
             for node_id in self.cluster.nodes:
                 put = {"key": base64.b64encode(key.encode()).decode()}
-                self.assertEqual(self.etcd(node_id, "kv/put", **put)["code"], code)
-                reply = self.etcd(node_id, "kv/txn", success=[{"request_put": put}])
-                self.assertEqual(reply["code"], code)
+                for reply in (self.etcd(node_id, "kv/put", **put),
+                              self.etcd(node_id, "kv/txn", success=[{"request_put": put}])):
+                    self.assertEqual((reply["code"], reply["error"]), (7, error))
                 status, body = self.http_reply(node_id, f"/put?key={key}", b"v")
                 self.assertEqual((status, json.loads(body).get("reason")), (403, reason))
 

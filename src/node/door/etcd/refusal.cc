@@ -34,9 +34,10 @@ Refusal RefusalOf(const Status& status) {
     case Code::kFull:
       return Refuse(GrpcCode::kResourceExhausted, "mvcc: database space exceeded");
     case Code::kDenied:
-      return status.reason() == Reason::kKeyExists
-                 ? Refuse(GrpcCode::kAlreadyExists, "key already exists")
-                 : Refuse(GrpcCode::kPermissionDenied, "permission denied");
+      // etcd's clients tell errors of one code apart by their texts.
+      return Refuse(GrpcCode::kPermissionDenied, status.reason() == Reason::kKeyExists
+                                                     ? "permission denied: key already exists"
+                                                     : "permission denied");
     case Code::kUsage:
       return Refuse(GrpcCode::kInvalidArgument, status.message());
     case Code::kIntegrity:
@@ -59,8 +60,6 @@ int HttpStatusOf(GrpcCode code) {
       return 403;
     case GrpcCode::kNotFound:
       return 404;
-    case GrpcCode::kAlreadyExists:
-      return 409;
     case GrpcCode::kFailedPrecondition:
       return 412;
     case GrpcCode::kResourceExhausted:
