@@ -10,6 +10,7 @@ REVISIONS = {"create_revision": 3, "mod_revision": 3, "version": 1}
 KVS = [{"key": b64(key), **REVISIONS, **({"value": b64(value)} if value else {})}
        for key, value in KEYS.items()]
 ETCD = {"header": {"revision": 5}, "kvs": KVS, "count": 3}
+PAIRS = [{"key": key, "value": b64(value)} for key, value in KEYS.items()]
 CONSUL = [{"key": key, "flags": 0, "value": b64(value)} for key, value in KEYS.items()]
 
 
@@ -21,10 +22,11 @@ class BatchFormats(ProcessTest):
     def setUp(self):
         self.cluster = self.make_cluster(1, etcd=True).form()
 
-    def check(self, text, keys, code=0, message=""):
+    def check(self, text, keys, code=0, message="", values=None):
         """Runs the batch on an empty store, and compares the keys that it leaves."""
         self.assertIn(self.cluster.cairn("del", "!", "--from-key").code, (0, 3))
-        done = self.cluster.cairn("batch", stdin=text.encode())
+        done = self.cluster.cairn("batch", *["--values", values] * bool(values),
+                                  stdin=text.encode())
         stored = self.cluster.cairn("get", "!", "--from-key", "--json").lines
         self.assertEqual({each["key"]: each["value"] for each in stored}, keys, done)
         self.assertEqual((done.code, message in done.err), (code, True), done)
@@ -40,6 +42,54 @@ class BatchFormats(ProcessTest):
         self.check(lines([{"header": {}}, []]), {})
         self.check(lines([[{"key": '"]}\\', "flags": 7, "value": ""}]], indent=1),
                    {'"]}\\': ""}, message="flags")
+
+    def test_a_list_that_may_be_text_or_base64_needs_the_option(self):
+        encoded = {pair["key"]: pair["value"] for pair in PAIRS}
+        for document in (PAIRS, encoded):
+            self.check(lines([document]), {}, 2, "--values base64")
+            self.check(lines([document]), KEYS, values="base64")
+            self.check(lines([document]), encoded, values="text")
+        self.check(lines([CONSUL]), encoded, values="text")
+        self.check(lines([[{"key": "a", "value": "New York"}]]), {}, 2, "not base64", "base64")
+
+    def test_single_lines_that_may_be_base64_stay_text_with_a_warning(self):
+        self.check(lines(PAIRS[:1]), {"app/city": b64("New York")}, message="--values base64")
+        self.check(lines(PAIRS), KEYS, values="base64")
+
+    def test_a_list_of_plain_text_needs_no_option(self):
+        for values in (["New York", b64("green")], ["Rome", "true", "8080"], ["bill", "city"],
+                       ["0123456789abcdef" * 4], ["/+8A/w=="]):
+            keys = {f"k{i}": value for i, value in enumerate(values)}
+            self.check(lines([[{"key": key, "value": keys[key]} for key in keys]]), keys)
+
+    def test_an_entry_that_was_added_to_a_list_has_the_form_of_the_list(self):
+        for objects in ([[CONSUL[0], *PAIRS[1:]]], [[*PAIRS[:2], CONSUL[2]]],
+                        [CONSUL[0], *PAIRS[1:]],
+                        [[KVS[0], KVS[2], {"key": b64("app/color"), "value": b64("green")}]]):
+            self.check(lines(objects), KEYS, message="decoded from base64")
+        for word in ("New York", "true"):
+            self.check(lines([[*CONSUL, {"key": "x", "value": word}]]), KEYS | {"x": word},
+                       message="read as text")
+        self.check(lines([CONSUL, {"key": "x", "value": b64("green")}]), KEYS | {"x": b64("green")})
+
+    def test_a_folder_of_consul_gets_an_empty_value(self):
+        for folder in ({"flags": 0, "value": None}, {"flags": 0}, {"value": None}, {}):
+            self.check(lines([[{"key": "app/", **folder}, *CONSUL]]), KEYS | {"app/": ""})
+        # The output of a read with --keys-only must not empty its keys.
+        for keys_only in ({"key": "app/"}, [{"key": "app/city"}]):
+            self.check(lines([keys_only]), {}, 2)
+
+    def test_an_object_of_keys_and_values_is_stored_if_it_is_the_whole_input(self):
+        for indent in (None, 2):
+            self.check("# settings\n" + lines([KEYS], indent=indent) + "\n", KEYS)
+        self.check(lines([{"port": 8080, "debug": True, "b": {"base64": b64("x")}}]),
+                   {"port": "8080", "debug": "true", "b": "x"})
+        for value in (1.10, None, [1], {"b": "c"}):
+            self.check(lines([KEYS | {"a": value}]), {}, 2, 'the value of "a"')
+        self.check(lines([{"name": "a", "text": "b"}] * 2), {}, 2, "the whole input")
+        for mistake in ({"pt": "a", "value": "b"}, {"gte": "a"}, {"delete": "a"}, [KEYS],
+                        {"Key": "a", "Value": "b"}, KEYS | {"end": "x"}):
+            self.check(lines([mistake]), {}, 2)
 
     def test_a_key_keeps_its_lease_or_is_skipped(self):
         port = EtcdPort(self.cluster, 1)

@@ -152,8 +152,8 @@ BatchLine LineOf(const api::Transaction& transaction) {
 
 class BatchRun {
  public:
-  BatchRun(client::Client* client, const Streams& streams, bool json, bool progress)
-      : client_(client), streams_(streams), json_(json), progress_(progress) {}
+  BatchRun(client::Client* client, const Streams& streams, bool json, bool progress, ValueForm form)
+      : client_(client), streams_(streams), json_(json), progress_(progress), export_(form) {}
 
   Status Run() {
     bool begins_with_json = false;
@@ -184,6 +184,13 @@ class BatchRun {
     }
     if (const Status& error = reader_.error(); !error.ok()) {
       return EndAt(begins_with_json ? text::WithClause(error, kSplitAdvice) : error);
+    }
+    if (key_map_) {
+      const text::Line line{"{", document_line_};
+      const Status listed = export_.ListKeyMap(&*key_map_);
+      const Status taken =
+          listed.ok() ? TakeParsed(line, *std::move(key_map_)) : EndAt(Wrong(line, listed));
+      return taken.ok() ? Flush() : taken;
     }
     const Status ended = document_.empty() ? export_.CheckComplete()
                                            : ParseJson({document_, document_line_}).status();
@@ -267,6 +274,11 @@ class BatchRun {
   }
 
   Status Take(const text::Line& given) {
+    if (key_map_ && !text::IsComment(given.text) && !text::Trim(given.text).empty()) {
+      return EndAt(Status::Usage(BatchPosition(document_line_, 0) +
+                                 ": this is no operation, and an object of keys and values must be "
+                                 "the whole input; merge several with jq -s add"));
+    }
     if (const std::string_view trimmed = text::Trim(given.text);
         !document_.empty() || trimmed == "{" || trimmed.starts_with('[')) {
       return TakeDocumentLine(given);
@@ -294,7 +306,15 @@ class BatchRun {
     if (!parsed.ok()) {
       return EndAt(parsed.status());
     }
-    text::Json json = std::move(parsed).value();
+    if (done_ == 0 && sent_.empty() && ExportReader::IsKeyMap(parsed.value())) {
+      key_map_ = std::move(parsed).value();
+      document_line_ = given.number;
+      return Status::Ok();
+    }
+    return TakeParsed(given, std::move(parsed).value());
+  }
+
+  Status TakeParsed(const text::Line& given, text::Json json) {
     Status status = export_.Unwrap(&json);
     if (!status.ok() || !json.is_array()) {
       return status.ok() ? TakeObject(given, std::move(json)) : EndAt(Wrong(given, status));
@@ -444,6 +464,8 @@ class BatchRun {
   text::LineReader reader_;
   ExportReader export_;
   std::string document_;  // The lines of an unfinished JSON value.
+  // An object of keys and values waits for the end of the input: if more follows, it is a record.
+  std::optional<text::Json> key_map_;
   std::size_t document_line_ = 0;
   int open_brackets_ = 0;
   std::size_t element_ = 0;  // See BatchPosition.
@@ -464,8 +486,12 @@ class BatchRun {
 
 }  // namespace
 
-int RunBatch(client::Client* client, const Streams& streams, bool json, bool progress) {
-  BatchRun run(client, streams, json, progress);
+int RunBatch(client::Client* client, const Streams& streams, bool json, std::string_view values,
+             bool progress) {
+  const ValueForm form = values.empty()     ? ValueForm::kDetect
+                         : values == "text" ? ValueForm::kText
+                                            : ValueForm::kBase64;
+  BatchRun run(client, streams, json, progress, form);
   const Status status = run.Outcome(run.Run());
   run.Say(status);
   return Written(streams, status.code());

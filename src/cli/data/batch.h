@@ -11,8 +11,8 @@
 namespace cairn::cli {
 
 /// Prints what the lines read. `progress`: shows on the error stream how far it is. Returns the exit
-/// code: 0 even if keys did not exist or conditions did not hold, which are counted.
+/// code: 0 even if keys did not exist or conditions did not hold, which are counted. `values` is --values.
 [[nodiscard]] int RunBatch(client::Client* client, const Streams& streams, bool json,
-                           bool progress);
+                           std::string_view values, bool progress);
 
 }  // namespace cairn::cli

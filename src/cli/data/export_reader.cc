@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "base/text/nearest.h"
 #include "base/text/text.h"
 
 namespace cairn::cli {
@@ -11,10 +12,34 @@ namespace {
 
 constexpr char kEtcdConversion[] =
     R"(pipe the output of etcdctl through jq -c '.kvs[] | {key: {base64: .key}, value: {base64: (.value // "")}}')";
+constexpr char kFormAdvice[] = "; choose with --values text or --values base64";
 
 /// Decodes a field that is base64 text. A missing field is empty.
 std::optional<std::string> DecodedField(const text::Json& line, const char* name) {
   return text::BytesOf({{"base64", line.value(name, text::Json(""))}});
+}
+
+bool IsPair(const text::Json& line) {
+  return line.contains("key") && line.size() == 1 + line.count("value") + line.count("flags");
+}
+
+/// Returns true if the value is base64 for at least `min_bytes` bytes of text.
+bool DecodesToText(const text::Json& pair, std::size_t min_bytes) {
+  const std::string value = DecodedField(pair, "value").value_or("");
+  const auto is_text = [](unsigned char c) { return c >= ' ' || (c >= '\t' && c <= '\r'); };
+  return value.size() >= min_bytes && text::IsUtf8(value) && std::ranges::all_of(value, is_text);
+}
+
+/// Returns true if the list has only pairs with valid base64, and at least a tenth of them decode to text.
+bool MayBeEncoded(const text::Json& list) {
+  std::size_t texts = 0;
+  for (const text::Json& pair : list) {
+    if (!IsPair(pair) || !(DecodedField(pair, "value") || pair.at("value").is_null())) {
+      return false;
+    }
+    texts += DecodesToText(pair, 4) ? 1 : 0;  // Shorter words often decode to text by chance.
+  }
+  return texts > 0 && 10 * texts >= list.size();
 }
 
 /// Drops the fields that `cairn get --json` prints and an export lacks.
@@ -70,15 +95,44 @@ void ExportReader::RewriteEtcdKey(text::Json* line) {
   }
 }
 
-Status ExportReader::RewriteForeignKey(text::Json* line) {
-  if (line->contains("flags") && line->contains("value")) {
-    if (line->at("flags") != 0) {
-      warnings_.insert("cairn does not store the flags of Consul's keys");
+Status ExportReader::RewritePair(text::Json* line) {
+  const bool has_own_flags = line->contains("flags");
+  has_flags_ = has_flags_ || has_own_flags;
+  if (line->value("flags", text::Json(0)) != 0) {
+    warnings_.insert("cairn does not store the flags of Consul's keys");
+  }
+  line->erase("flags");
+  // Other keys without a value may come from a read with --keys-only, and must not be emptied.
+  const bool is_folder = (is_in_list_ || has_flags_ || form_ != ValueForm::kDetect) &&
+                         text::BytesOf(line->at("key")).value_or("").ends_with('/');
+  if ((has_own_flags || is_folder) && line->value("value", text::Json()).is_null()) {
+    (*line)["value"] = "";
+  }
+  const text::Json value = line->value("value", text::Json());
+  if (form_ == ValueForm::kText || !value.is_string()) {
+    return Status::Ok();
+  }
+  // Words such as "true" and "Rome" are valid base64 too, but have no padding and seldom decode to text.
+  const std::optional<std::string> bytes = DecodedField(*line, "value");
+  const bool looks_encoded = bytes && (bytes->size() % 3 != 0 || DecodesToText(*line, 1));
+  if (form_ == ValueForm::kBase64 || has_own_flags || (has_flags_ && looks_encoded)) {
+    if (!bytes) {
+      return Status::Usage("the value is not base64; if all values are text, pass --values text");
     }
     warnings_.insert("values in Consul's form were decoded from base64");
-    line->erase("flags");
-    line->at("value") = {{"base64", line->at("value")}};
-    return Status::Ok();
+    line->at("value") = {{"base64", value}};
+  } else if (looks_encoded || (has_flags_ && value != "")) {
+    warnings_.insert(std::string("values that may be base64 were read as text") + kFormAdvice);
+  }
+  return Status::Ok();
+}
+
+Status ExportReader::RewriteForeignKey(text::Json* line) {
+  const bool follows_etcd = has_etcd_keys_ && is_in_list_ && IsPair(*line);
+  if (line->contains("flags") || (IsPair(*line) && !follows_etcd)) {
+    if (Status status = RewritePair(line); !status.ok()) {
+      return status;
+    }
   }
   // etcdctl prints a lease as a number. etcd's JSON gateway puts all numbers in quotes.
   const bool has_etcd_types = line->value("lease", text::Json()).is_number() ||
@@ -102,7 +156,8 @@ Status ExportReader::RewriteForeignKey(text::Json* line) {
   const bool decodes_to_text = text::IsUtf8(*key) && !value->empty() && text::IsUtf8(*value);
   const bool is_likely_encoded =
       has_etcd_keys_ || is_suspect_key || decodes_to_text || !line->contains("value");
-  if ((has_etcd_types && line->contains("mod_revision")) || (has_etcd_order && is_likely_encoded)) {
+  if ((has_etcd_types && line->contains("mod_revision")) || (has_etcd_order && is_likely_encoded) ||
+      (follows_etcd && is_suspect_key)) {
     RewriteEtcdKey(line);
     return Status::Ok();
   }
@@ -120,7 +175,43 @@ Status ExportReader::RewriteForeignKey(text::Json* line) {
   return Status::Ok();
 }
 
+bool ExportReader::IsKeyMap(const text::Json& json) {
+  constexpr const char* kFields[] = {"put",  "get",   "del",    "delete", "txn",  "compare",
+                                     "then", "else",  "key",    "value",  "op",   "cairn",
+                                     "end",  "lease", "header", "more",   "error"};
+  // A mistyped get or del has only one field.
+  const auto has = [&json](const char* name) {
+    return json.contains(name) ||
+           (json.size() == 1 && text::EditDistance(json.begin().key(), name) <= 1);
+  };
+  return json.is_object() && !json.empty() && !json.contains("Key") &&
+         std::ranges::none_of(kFields, has);
+}
+
+Status ExportReader::ListKeyMap(text::Json* json) {
+  text::Json list = text::Json::array();
+  for (const auto& [key, value] : json->items()) {
+    const bool is_literal = value.is_number_integer() || value.is_boolean();
+    if (!is_literal && !text::BytesOf(value)) {
+      return Status::Usage("the value of " + text::Quote(key) +
+                           " is not text, a whole number, true or false; write it in quotes");
+    }
+    list.push_back({{"key", key}, {"value", is_literal ? text::Json(text::Dump(value)) : value}});
+  }
+  warnings_.insert("the fields of the JSON object were read as keys and values");
+  *json = std::move(list);
+  return Status::Ok();
+}
+
 Status ExportReader::Unwrap(text::Json* json) {
+  has_flags_ = has_flags_ && !is_in_list_;
+  is_in_list_ = json->is_array();
+  if (is_in_list_) {
+    has_flags_ = std::ranges::any_of(*json, [](const auto& one) { return one.contains("flags"); });
+    const bool is_unclear = form_ == ValueForm::kDetect && !has_flags_ && MayBeEncoded(*json);
+    return is_unclear ? Status::Usage(std::string("the values may be text or base64") + kFormAdvice)
+                      : Status::Ok();
+  }
   // A response without keys has only its header.
   if (!json->contains("header") ||
       (json->contains("kvs") ? !json->at("kvs").is_array() : json->size() > 1)) {

@@ -1,6 +1,6 @@
 #pragma once
 // Lets `cairn batch` read the output of `cairn export`, `cairn get --json`, `etcdctl get -w json` and
-// `consul kv export`: each key becomes a put with its value and lease.
+// `consul kv export`, and an object of keys and values: each key becomes a put with its value and lease.
 
 #include <cstdint>
 #include <set>
@@ -11,6 +11,9 @@
 
 namespace cairn::cli {
 
+/// The form of the value in a pair, which is an object with no fields but "key", "value" and "flags".
+enum class ValueForm : std::uint8_t { kDetect, kText, kBase64 };
+
 class ExportReader {
  public:
   enum class Kind : std::uint8_t {
@@ -19,7 +22,14 @@ class ExportReader {
     kSkipped,  ///< The first line, a lease, or the last line.
   };
 
-  /// Replaces a whole response of etcd by the list of its keys. Leaves other JSON unchanged.
+  explicit ExportReader(ValueForm form = ValueForm::kDetect) : form_(form) {}
+
+  /// Returns true for an object of keys and values that can't be an operation, even a mistyped one.
+  [[nodiscard]] static bool IsKeyMap(const text::Json& json);
+  /// Replaces an object of keys and values by a list of pairs. Returns kUsage for an unsupported value.
+  [[nodiscard]] Status ListKeyMap(text::Json* json);
+  /// Replaces a whole response of etcd by the list of its keys, and leaves other JSON unchanged.
+  /// Call this for each JSON value before Translate. Returns kUsage if a list's form is ambiguous.
   [[nodiscard]] Status Unwrap(text::Json* json);
   /// Classifies a line, and rewrites it if it is a key. Returns kUsage if the line begins an export
   /// of a newer format, if the previous export has not ended, or if the line is ambiguous.
@@ -32,11 +42,15 @@ class ExportReader {
   [[nodiscard]] const std::set<std::string>& warnings() const { return warnings_; }
 
  private:
+  Status RewritePair(text::Json* line);
   /// Rewrites a key of etcd or Consul as a key of an export.
   Status RewriteForeignKey(text::Json* line);
   void RewriteEtcdKey(text::Json* line);
 
+  ValueForm form_;
   std::set<std::string> warnings_;
+  bool is_in_list_ = false;
+  bool has_flags_ = false;  // A pair of this list, or an earlier line, has Consul's "flags".
   bool has_etcd_keys_ = false;
   bool has_etcd_values_ = false;
   bool is_open_ = false;

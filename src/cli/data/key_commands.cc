@@ -197,12 +197,15 @@ void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {
       "A comparison tests value, version, created, revision or lease with =, !=, < or >. The input "
       "may also be JSON. The exit code is 3 if a comparison does not hold.");
 
+  const auto batch_words = std::make_shared<Words>();
   CLI::App* batch =
       AddVerb(app, context, "batch", "Execute the lines of standard input, many at once",
-              std::make_shared<Words>(), [](const Invocation& verb, const Words&) {
-                return RunBatch(verb.client, verb.streams, verb.json,
+              batch_words, [](const Invocation& verb, const Words& given) {
+                return RunBatch(verb.client, verb.streams, verb.json, given.value,
                                 verb.streams.err == &std::cerr && ::isatty(STDERR_FILENO) == 1);
               });
+  batch->add_option("--values", batch_words->value, "the form of the values in a JSON file")
+      ->check(CLI::IsMember({"text", "base64"}));
   batch->footer(
       "A line is put KEY VALUE, get KEY or del KEY, with quotes where needed, or JSON as for txn. "
       "The lines of `cairn export` put its keys back. "
