@@ -244,9 +244,9 @@ int main(int argc, char** argv) {
   cairn::cli::AddHelp(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddRestore(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddImport(&app, &exit_code, cairn::cli::RealStreams());
+  cairn::cli::ReadDurationsAsSeconds(&app);
   cairn::cli::ExpandHomeInPaths(&app);
   cairn::cli::WarnOfCommandsAsPaths(&app, &std::cerr);
-  cairn::cli::ReadDurationsAsSeconds(&app);
   const std::vector<std::string> typed(argv + 1, argv + argc);
   const std::vector<std::string> words =
       cairn::cli::VerbFirst(cairn::cli::DescribeProgram(app), typed);

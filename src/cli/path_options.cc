@@ -7,9 +7,11 @@
 #include <system_error>
 #include <vector>
 
+#include "base/common/printable.h"
 #include "base/system/home.h"
 #include "base/text/nearest.h"
 #include "base/text/text.h"
+#include "cli/help/verb_doc.h"
 #include "cli/help/verb_table.h"
 
 namespace cairn::cli {
@@ -73,9 +75,18 @@ void ExpandHomeInPaths(CLI::App* app) {
     }
     return meant.status().message();
   };
+  const auto refuse = [](const std::string& word) {
+    return HasKeyContent(word) ? kMisplacedSecret : "";
+  };
+  constexpr std::string_view kData[] = {"KEY", "VALUE", "OLD", "NEW", "COMMAND"};
   for (CLI::Option* option : app->get_options()) {
     if (TakesPath(*option)) {
       option->transform(CLI::Validator(expand, ""));
+    }
+    // LoadKeyFile checks --key, which a cluster without keys ignores.
+    const bool is_data = std::ranges::count(kData, DescribeOption(*option).value) > 0;
+    if (option->get_name() != "--key" && (TakesPath(*option) || !is_data)) {
+      option->transform(CLI::Validator(refuse, ""));
     }
   }
   for (CLI::App* verb : SubcommandsOf(app)) {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/text/duration.h"
-#include "base/text/text.h"
+#include "base/text/mistake.h"
 #include "cli/help/verb_doc.h"
 
 namespace cairn::cli {
@@ -21,8 +21,8 @@ std::string DurationToSeconds(std::string& word) {
   double seconds = 0;
   return CLI::detail::lexical_cast(word, seconds) && seconds >= 0
              ? ""
-             : text::Quote(word) + " is not a duration; write seconds, or a time such as 5s, " +
-                   "10m or 1h30m";
+             : text::QuoteUnlessSecret(word) +
+                   " is not a duration; write seconds, or a time such as 5s, " + "10m or 1h30m";
 }
 
 }  // namespace

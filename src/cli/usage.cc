@@ -7,6 +7,7 @@
 #include <sstream>
 #include <string_view>
 
+#include "base/text/mistake.h"
 #include "base/text/nearest.h"
 #include "base/text/text.h"
 #include "cli/help/help_text.h"
@@ -124,7 +125,8 @@ std::string OutOfRange(const OptionDoc& option, const std::string& word, std::st
                            number > low && number < high;
   return std::string("must be ") + (needs_whole ? "a whole number" : "a number") +
          (is_time ? " of seconds" : "") + " from " + BoundText(low) +
-         (high > kNoRealBound ? " up" : " to " + BoundText(high)) + ", not " + text::Quote(word);
+         (high > kNoRealBound ? " up" : " to " + BoundText(high)) + ", not " +
+         text::QuoteUnlessSecret(word);
 }
 
 /// For a value that the parser could not convert, or that a check has refused.
@@ -146,7 +148,7 @@ std::string WrongValue(const CLI::App& app, const Place& place, const std::strin
   }
   if (!doc.choices.empty()) {
     return subject + " must be " + text::JoinWords(doc.choices, "or") + ", not " +
-           text::Quote(word);
+           text::QuoteUnlessSecret(word);
   }
   constexpr std::string_view kValue = "Value ";
   constexpr std::string_view kRange = " not in range ";
@@ -160,7 +162,7 @@ std::string WrongValue(const CLI::App& app, const Place& place, const std::strin
     return subject + (is_digits ? " is too large"
                                 : std::string(" must be a whole number") +
                                       (doc.kind == OptionDoc::Kind::kTime ? " of seconds" : "") +
-                                      ", not " + text::Quote(word));
+                                      ", not " + text::QuoteUnlessSecret(word));
   }
   return subject + ": " + why;
 }
@@ -196,7 +198,7 @@ std::string WrongWords(const CLI::App& app, const Place& place) {
   }
   const std::string and_missing = missing.empty() ? "" : ", and " + missing;
   if (unknown != left.begin() && !place.verb->needs_verb) {
-    return "unexpected argument " + text::Quote(left.front()) + and_missing;
+    return "unexpected argument " + text::QuoteUnlessSecret(left.front()) + and_missing;
   }
   std::vector<std::string> known;
   known.reserve(place.verb->options.size());
@@ -207,7 +209,7 @@ std::string WrongWords(const CLI::App& app, const Place& place) {
   const std::string near =
       text::Nearest(name.substr(std::min(name.size(), name.find_first_not_of('-'))), known);
   const bool may_be_data = !name.starts_with("--") && !place.verb->arguments.empty();
-  return "unknown option " + text::Quote(name) + and_missing +
+  return "unknown option " + text::QuoteUnlessSecret(name) + and_missing +
          (!near.empty() ? "; did you mean --" + near + "?"
           : may_be_data ? "; write -- before an argument that begins with a dash"
                         : "");
@@ -265,7 +267,7 @@ std::string HelpCommand(const VerbDoc& verb) {
 
 std::string NoSuchVerb(const VerbDoc& parent, const std::string& word) {
   const std::string meant = VerbMeant(parent, word);
-  return "there is no command " + text::Quote(word) + "; " +
+  return "there is no command " + text::QuoteUnlessSecret(word) + "; " +
          (meant.empty() ? "" : "did you mean " + meant + "? ") + HelpCommand(parent) +
          " lists the commands";
 }

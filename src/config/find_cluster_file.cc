@@ -7,6 +7,7 @@
 #include <system_error>
 #include <vector>
 
+#include "base/common/printable.h"
 #include "base/system/home.h"
 #include "base/system/ownership.h"
 #include "base/text/text.h"
@@ -26,6 +27,10 @@ std::string Normal(const std::string& path) {
 }
 
 Result<std::string> NamedFile(const std::string& path) {
+  if (std::error_code error; MayBeSecret(path) && !fs::exists(path, error)) {
+    return Status::Usage(std::string("there is no cluster file ") + kHiddenSecret +
+                         "; --config and CAIRN_CONFIG take the path of a cluster file");
+  }
   const Result<std::string> meant = system::ExpandHome(path);
   return meant.ok() ? Result<std::string>(Normal(meant.value())) : meant;
 }

@@ -21,7 +21,9 @@ std::string JoinQuoted(const std::vector<std::string>& words) {
 
 }  // namespace
 
-std::string Quoted(std::string_view text) { return "\"" + text::Printable(text) + "\""; }
+std::string Quoted(std::string_view text) {
+  return MayHoldSecret(text) ? kHiddenSecret : "\"" + text::Printable(text) + "\"";
+}
 
 std::string KindOf(const toml::node& node) {
   switch (node.type()) {

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/common/printable.h"
 #include "base/common/status.h"
 #include "base/keys/key.h"
 #include "config/toml.h"
@@ -57,6 +58,9 @@ class TableReader {
     if (!value) {
       return Wrong(*node, "the value of " + Quoted(key) + " is " + KindOf(*node) + "; write " +
                               key + " = " + expected);
+    }
+    if (HasKeyContent(node->value_or(std::string_view()))) {
+      return Wrong(node->source().begin.line, Quoted(key) + ": " + kMisplacedSecret);
     }
     return *value;
   }

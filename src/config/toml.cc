@@ -1,10 +1,13 @@
 #include "config/toml.h"
 
 #include <algorithm>
+#include <array>
 #include <string_view>
 
+#include "base/common/printable.h"
 #include "base/text/lines.h"
 #include "base/text/mistake.h"
+#include "base/text/text.h"
 
 namespace cairn::config {
 namespace {
@@ -31,10 +34,20 @@ std::string_view LineOf(std::string_view bytes, std::size_t number) {
 }
 
 std::string Shown(std::string_view line, std::size_t at) {
-  return text::Excerpt(line, at) + " column " + std::to_string(text::ColumnOf(line, at));
+  const std::string name = text::Lower(line.substr(0, line.find('=')));
+  const bool names_secret =
+      std::ranges::any_of(std::array{"token", "passw", "secret"},
+                          [&](const char* word) { return name.find(word) != name.npos; });
+  return names_secret || MayHoldSecret(line)
+             ? ""
+             : text::Excerpt(line, at) + " column " + std::to_string(text::ColumnOf(line, at));
 }
 
 }  // namespace
+
+bool MayHoldSecret(std::string_view text) {
+  return MayBeSecret(text) || text.find('@', text.find("://")) != text.npos;
+}
 
 std::size_t OffsetOfColumn(std::string_view line, std::size_t column) {
   std::size_t at = 0;

@@ -21,7 +21,11 @@ namespace cairn::config {
 /// Returns the byte offset of a column in its line. toml++ counts columns in characters, from 1.
 [[nodiscard]] std::size_t OffsetOfColumn(std::string_view line, std::size_t column);
 
-/// For the end of a message: this line of the file, with a mark at the column. Empty for line 0.
+/// Like MayBeSecret, and also true for a URL with a user and a password.
+[[nodiscard]] bool MayHoldSecret(std::string_view text);
+
+/// For the end of a message: this line of the file, with a mark at the column. Empty for line 0, and for
+/// a line that may hold a secret.
 [[nodiscard]] std::string ExcerptOf(const std::string& bytes, std::size_t line, std::size_t column);
 
 }  // namespace cairn::config

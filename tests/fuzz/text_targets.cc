@@ -3,6 +3,7 @@
 #include "api/json/lease_id.h"
 #include "api/json/transaction_json.h"
 #include "api/trace.h"
+#include "base/common/printable.h"
 #include "base/keys/key_file.h"
 #include "base/keys/pem.h"
 #include "base/text/duration.h"
@@ -36,6 +37,14 @@ void ReadCommandLine(const text::Line& line, cli::ExportReader* exports) {
   (void)cli::ParseOperation(line, cli::SecondKey::kIsMistake);
   if (Result<text::Json> parsed = text::ParseJson(line.text, &wrong_at); parsed.ok()) {
     text::Json document = std::move(parsed).value();
+    if (cli::ExportReader::IsKeyMap(document)) {
+      (void)exports->ListKeyMap(&document);
+    }
+    if (exports->Unwrap(&document).ok() && document.is_array()) {
+      for (text::Json& element : document) {
+        (void)exports->Translate(&element);
+      }
+    }
     (void)exports->Translate(&document);
     (void)json::ReadTransaction(document);
   }
@@ -95,7 +104,10 @@ std::vector<std::string> CommandSamples(std::uint64_t seed) {
       "value(\"a\") = \"1\"\nmod(\"b\") > \"" + number +
           "\"\n\nput a 2 --prev-kv\ndel a b\n\n# else\nget a --prefix --limit 3\n",
       R"({"compare":[{"key":"b","version":3,"is":">"}],"then":[{"put":"a","value":"2"},{"txn":{"else":[{"del":"b","to":"c"}]}}]})",
-      "\xff\xfeg\0e\0t\0 \0\x3d\xd8\0\xde\n\0"s, offline::testing::kSampleExport};
+      R"([{"key":"a/"},{"key":"a/b","flags":0,"value":"Z3JlZW4="},{"key":"c","value":"Rome"}])",
+      R"({"app/city":"New York","app/port":8080})",
+      "\xff\xfeg\0e\0t\0 \0\x3d\xd8\0\xde\n\0"s,
+      offline::testing::kSampleExport};
 }
 
 void Arguments(std::string_view bytes) {
@@ -103,6 +115,7 @@ void Arguments(std::string_view bytes) {
   (void)text::ParseDuration(word);
   (void)text::ParseTime(word);
   (void)text::AdviceIfPacked(word);
+  (void)MayBeSecret(word);
   (void)terminal::ParseNumber(word, 1000);
   (void)ParseHash(word);
   (void)json::ParseLease(word);

@@ -1,5 +1,7 @@
 #include "base/common/printable.h"
 
+#include <algorithm>
+
 namespace cairn {
 
 std::string Printable(std::string_view bytes, std::size_t most) {
@@ -16,6 +18,28 @@ std::string Printable(std::string_view bytes, std::size_t most) {
     }
   }
   return shown;
+}
+
+bool HasKeyContent(std::string_view text) {
+  const auto has = [text](std::string_view part) { return text.find(part) != text.npos; };
+  // The last two are "cairn-key" and "-----BEGIN" in base64.
+  return (has("link-public") && has("link-secret")) || has("PRIVATE KEY-----") ||
+         has("Y2Fpcm4ta2V5") || has("LS0tLS1CRUdJT");
+}
+
+bool MayBeSecret(std::string_view text) {
+  constexpr std::string_view kBase64 =
+      "0123456789abcdefABCDEFghijklmnopqrstuvwxyzGHIJKLMNOPQRSTUVWXYZ+/";
+  for (std::size_t at = 0, end = 0; at < text.size(); at = end + 1) {
+    end = std::min(text.find_first_not_of(kBase64, at), text.size());
+    const bool is_hex =
+        text.substr(at, end - at).find_first_not_of(kBase64.substr(0, 22)) == text.npos;
+    // 32 bytes have 64 hexadecimal digits, or 43 digits and one "=" in base64.
+    if ((is_hex && end - at >= 64) || (end - at == 43 && text.substr(end).starts_with('='))) {
+      return true;
+    }
+  }
+  return HasKeyContent(text);
 }
 
 }  // namespace cairn

@@ -11,6 +11,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/common/printable.h"
 #include "base/system/file.h"
 #include "base/text/lines.h"
 #include "base/text/text.h"
@@ -158,6 +159,10 @@ KeyFile NewKeyFile(const std::string& name) {
 
 Result<KeyFile> LoadKeyFile(const std::string& path) {
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (file < 0 && MayBeSecret(path)) {
+    return Status::Usage(std::string("can't open the key file ") + kHiddenSecret +
+                         "; --key and CAIRN_KEY take the path of a key file, not its content");
+  }
   if (file < 0 && errno == ENOENT) {
     return Status::Usage("there is no key file " + path +
                          "; `cairn keys new NAME` makes a key, and --key FILE names another file");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/common/printable.h"
 #include "base/text/text.h"
 
 namespace cairn::text {
@@ -82,12 +83,19 @@ std::string Printable(std::string_view text) {
   return shown;
 }
 
+std::string QuoteUnlessSecret(std::string_view word, std::size_t limit) {
+  return MayBeSecret(word) ? kHiddenSecret : Quote(word, limit);
+}
+
 std::size_t ColumnOf(std::string_view line, std::size_t at) {
   const std::string_view before = line.substr(0, at);
   return 1 + before.size() - static_cast<std::size_t>(std::ranges::count_if(before, Continues));
 }
 
 std::string Excerpt(std::string_view line, std::size_t at) {
+  if (MayBeSecret(line)) {
+    return "";
+  }
   at = std::min(at, line.size());
   std::size_t begin = at - std::min(at, kAround);
   std::size_t end = std::min(line.size(), at + kAround);

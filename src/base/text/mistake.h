@@ -20,10 +20,13 @@ namespace cairn::text {
 /// listings use it for values, and Persian text or emoji need some of them.
 [[nodiscard]] std::string EscapeInvisible(std::string_view text);
 
+/// Like Quote, for a rejected word of the user. Returns kHiddenSecret if the word may be a secret.
+[[nodiscard]] std::string QuoteUnlessSecret(std::string_view word, std::size_t limit = 64);
+
 /// `at` is a place in the line, in bytes from 0. Columns count characters, from 1.
 [[nodiscard]] std::size_t ColumnOf(std::string_view line, std::size_t at);
 /// The two lines below the sentence, each with a newline before it. Of a long line they show the
-/// part around the place.
+/// part around the place. Returns an empty string if the line may hold a secret.
 [[nodiscard]] std::string Excerpt(std::string_view line, std::size_t at);
 
 /// The whole message. Not for lines that may hold a secret.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text/lines.h"
+#include "base/text/mistake.h"
 #include "base/text/text.h"
 #include "config/cluster.h"
 #include "core/chain/recovery.h"
@@ -42,7 +43,7 @@ void AddTrust(CLI::App* verb, TrustWords* words) {
 Result<chain::Trusted> GivenTrust(const TrustWords& words) {
   const std::string key = BareWord(words.cluster_key);
   if (!key.empty() && !chain::IsOrigin(key)) {
-    return Status::Usage(text::Quote(words.cluster_key, 80) +
+    return Status::Usage(text::QuoteUnlessSecret(words.cluster_key, 80) +
                          " is not a cluster key: use the line that `cairn key` prints");
   }
   chain::Trusted trusted{key, {}};
@@ -51,7 +52,7 @@ Result<chain::Trusted> GivenTrust(const TrustWords& words) {
     if (!recovery) {
       return Status::Usage(
           "--accept-recovery takes the slot and the hash of a block as SLOT:HASH, not " +
-          text::Quote(word, 80));
+          text::QuoteUnlessSecret(word, 80));
     }
     trusted.recoveries.insert(*recovery);
   }
