@@ -74,6 +74,32 @@ class Gate(ProcessTest):
         cluster.stop()
         cluster.verify_all()
 
+    def test_an_upgrade_warns_first_and_stops_at_the_chosen_version(self):
+        cluster = self.make_cluster(1)
+        cluster.form(lambda _: ["env", "CAIRN_CLUSTER_VERSION=1"])
+        refused = cluster.cairn("upgrade", "--without", "7")
+        self.assertRegex(refused.err, r"(?s)can't be undone.*version 5.*has no node 7")
+        planned = cluster.cairn("upgrade", "--to", "4", "--dry-run")
+        self.assertEqual(planned.text, "cluster version 1 would become 4; nothing was changed\n")
+        self.assertRegex(planned.err, r"can't be undone.*version 4")
+        planned = cluster.cairn("upgrade", "--dry-run", "--json").json
+        self.assertEqual([planned[name] for name in ("cluster_version", "target_version", "changed")],
+                         [1, 5, False])
+        for wanted, code, version in ((3, 0, 3), (3, 0, 3), (2, 2, 3), (6, 2, 3), (4, 0, 4)):
+            done = cluster.cairn("upgrade", "--to", str(wanted))
+            self.assertEqual((done.code, cluster.settle()[0]["cluster_version"]), (code, version),
+                             done)
+        cluster.stop()
+        self.assertEqual(cluster.cairn("upgrade", "--dry-run", "--timeout", "0.2").code, 4)
+
+    def test_a_restore_demands_its_cluster_version_and_not_this_release(self):
+        cluster = self.make_cluster(1)
+        cluster.form(lambda _: ["env", "CAIRN_CLUSTER_VERSION=4"])
+        backup = cluster.directory / "backup"
+        self.assertEqual(cluster.cairn("backup", backup).code, 0)
+        done = cluster.cairn("restore", backup, "--out", cluster.directory / "restored")
+        self.assertIn("cluster version 4, and need a release that supports it", done.text)
+
     def test_a_new_cluster_has_version_4_unless_5_is_requested_and_gets_no_advice(self):
         for words, version in (((), 4), (("--cluster-version", "5"), 5)):
             cluster = self.make_cluster(1)

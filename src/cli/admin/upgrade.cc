@@ -9,6 +9,12 @@
 namespace cairn::cli {
 namespace {
 
+struct UpgradeOptions {
+  std::vector<NodeId> without;
+  ClusterVersion to = 0;  // 0 selects TargetOfUpgrade.
+  bool dry_run = false;
+};
+
 /// The newest version that this program and any node run, which `status` names too.
 ClusterVersion TargetOfUpgrade(const std::vector<client::NodeReport>& reports) {
   ClusterVersion newest = 0;
@@ -32,27 +38,42 @@ client::OperationResult AskForUpgrade(client::Client* client, ClusterVersion ver
   return client->Manage(call);
 }
 
-int RunUpgrade(const Invocation& verb, const std::vector<NodeId>& without) {
+int RunUpgrade(const Invocation& verb, const UpgradeOptions& options) {
   const std::vector<client::NodeReport> reports = verb.client->StatusOfAll();
   const ClusterVersion before = Summarize(reports).version;
-  const ClusterVersion target = TargetOfUpgrade(reports);
-  const client::OperationResult result = AskForUpgrade(verb.client, target, without);
+  const ClusterVersion target = options.to != 0 ? options.to : TargetOfUpgrade(reports);
   const ClusterVersion after = std::max(before, target);
-  const bool changed = result.ok() && after > before;
+  if (after > before && !verb.json) {
+    *verb.streams.err << "An upgrade can't be undone: every node will need a release that supports "
+                      << "cluster version " << after << "." << std::endl;
+  }
+  client::OperationResult result = client::ResultOf(Status::Ok());
+  if (options.to != 0 && options.to < before) {
+    result = client::ResultOf(Status::Usage(
+        "the cluster has version " + std::to_string(before) +
+        ", and a version never falls; to go back, restore a backup from before the upgrade"));
+  } else if (!options.dry_run) {
+    result = AskForUpgrade(verb.client, target, options.without);
+  } else if (before == 0) {
+    result = client::ResultOf(Status::Unavailable("no node answers; see `cairn status`"));
+  }
+  const bool changed = result.ok() && after > before && !options.dry_run;
   if (verb.json) {
     text::Json json = OperationJson({"upgrade", {}, {}}, result, false);
-    json["cluster_version"] = result.ok() ? text::Json(after) : text::Json(nullptr);
+    json["cluster_version"] =
+        result.ok() ? text::Json(changed ? after : before) : text::Json(nullptr);
+    json["target_version"] = after;
     json["changed"] = changed;
     *verb.streams.out << text::Dump(json) << "\n";
   } else if (!result.ok()) {
     *verb.streams.err << "cairn upgrade: " << result.message << "\n";
   } else if (changed) {
-    *verb.streams.err
-        << "This can't be undone: from now on, every node needs a release that supports "
-        << "cluster version " << after << ".\n";
     *verb.streams.out << "cluster version " << after
                       << (result.slot == 0 ? "" : " from slot " + text::CountText(result.slot))
                       << "\n";
+  } else if (after > before) {
+    *verb.streams.out << "cluster version " << before << " would become " << after
+                      << "; nothing was changed\n";
   } else {
     *verb.streams.out << "cluster version " << after << " already; nothing was changed\n";
   }
@@ -62,13 +83,17 @@ int RunUpgrade(const Invocation& verb, const std::vector<NodeId>& without) {
 }  // namespace
 
 void AddUpgrade(CLI::App* app, const std::shared_ptr<Context>& context) {
-  auto without = std::make_shared<std::vector<NodeId>>();
+  auto options = std::make_shared<UpgradeOptions>();
   CLI::App* command = AddVerb(
       app, context, "upgrade",
       "Raise the cluster version once all nodes run the new release; this can't be undone",
       std::make_shared<Words>(),
-      [without](const Invocation& verb, const Words&) { return RunUpgrade(verb, *without); });
-  AddNodes(command, "--without", without.get(),
+      [options](const Invocation& verb, const Words&) { return RunUpgrade(verb, *options); });
+  command->add_option("--to", options->to, "stop at this cluster version (default: the newest)")
+      ->check(CLI::Range(kSecondVersion, kNewestVersion).description(""))
+      ->type_name("N");
+  command->add_flag("--dry-run", options->dry_run, "only show the version that would result");
+  AddNodes(command, "--without", &options->without,
            "upgrade although this node is down; it can rejoin only with the new release");
 }
 

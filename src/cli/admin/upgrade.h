@@ -1,5 +1,5 @@
 #pragma once
-// `cairn upgrade`: raises the cluster version to the newest one that the nodes and this program run.
+// `cairn upgrade`: raises the cluster version to a chosen one, or to the newest that all nodes support.
 
 #include <memory>
 

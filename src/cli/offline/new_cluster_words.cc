@@ -77,7 +77,7 @@ std::string ConsequencesText(const NewCluster& made) {
         "again, because the new revisions come from it. If it is right, no action is needed.\n";
   }
   text += fmt::format(
-      "The new directories have cluster version {3}, and need this release or a newer one.\n"
+      "The new directories have cluster version {3}, and need a release that supports it.\n"
       "They refuse every node that runs on an older directory.\n"
       "\n"
       "What clients must know:\n"
