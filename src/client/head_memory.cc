@@ -12,6 +12,7 @@
 
 #include "base/system/clock.h"
 #include "base/system/file.h"
+#include "base/system/ownership.h"
 #include "core/chain/head.h"
 #include "core/chain/known_head.h"
 
@@ -24,9 +25,9 @@ namespace fs = std::filesystem;
 constexpr const char* kRegroupedHead = "/head-v4";
 
 Status Unusable(const std::string& path, const std::string& why) {
-  return Status::Other("can't use " + path +
-                       ", which stores the last verified head of this cluster: " + why +
-                       "; fix the file, or delete it to treat the cluster as new");
+  return Status::Other(
+      "can't use " + path + ", which stores the last verified head of this cluster: " + why +
+      "; fix the file, or delete it to treat the cluster as new" + system::AdviceIfRootOwns(path));
 }
 
 /// Empty if there is no such file.
@@ -45,8 +46,7 @@ Result<std::string> Read(const std::string& path) {
 
 /// Writes in one step: a reader finds the old file or the new one.
 std::error_code Write(const std::string& path, std::string_view bytes) {
-  std::error_code failed;
-  fs::create_directories(fs::path(path).parent_path(), failed);
+  std::error_code failed = system::CreateDirectoriesForOwner(fs::path(path).parent_path());
   // Several clients may write at once, so each uses a temporary name of its own.
   const std::string draft = path + "." + std::to_string(system::RandomBits());
   const auto error = failed ? system::FileError() : system::ReplaceFile(path, draft, bytes);
@@ -54,6 +54,7 @@ std::error_code Write(const std::string& path, std::string_view bytes) {
     failed.assign(error.number, std::generic_category());
     ::unlink(draft.c_str());
   }
+  system::GiveToFolderOwner(path);
   return failed;
 }
 
@@ -85,9 +86,9 @@ HeadMemory::Lock::Lock(const HeadMemory& memory, const std::string& cluster_key)
     return;
   }
   const std::string folder = memory.FolderOf(cluster_key);
-  std::error_code ignored;
-  fs::create_directories(folder, ignored);
+  system::CreateDirectoriesForOwner(folder);
   file_ = ::open((folder + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+  system::GiveToFolderOwner(folder + "/lock");
   while (file_ >= 0 && ::flock(file_, LOCK_EX) != 0 && errno == EINTR) {
   }
   memory.locked_ = file_ >= 0;

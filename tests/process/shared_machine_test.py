@@ -109,6 +109,35 @@ class SharedMachine(unittest.TestCase):
             student.assert_owns_cluster()
             student.assert_owns_cluster(cwd=student.home)
 
+    def use_sudo(self, student):
+        """Runs a cluster as root with the student's environment, and deletes its folder."""
+        own, student.wrap = student.wrap, student.wrap[:3]
+        student.start().ready()
+        student.cairn("put", "owner", "root")
+        student.cairn("head")
+        student.cairn("dev", "stop")
+        student.dev.wait(PATIENCE)
+        shutil.rmtree(student.folder / "cairn-dev")
+        student.wrap = own
+
+    def test_sudo_leaves_nothing_of_root_in_the_state_of_the_user(self):
+        ada = Student(self, "ada", 60001)
+        self.use_sudo(ada)
+        self.assertEqual({path.lstat().st_uid for path in ada.home.rglob("*")}, {60001})
+        ada.start().ready()
+        ada.cairn("put", "owner", "ada")
+        ada.cairn("head")
+        ada.assert_owns_cluster(cwd=ada.home)
+
+    def test_an_error_names_root_as_the_owner_of_a_stale_record(self):
+        ada = Student(self, "ada", 60001)
+        self.use_sudo(ada)
+        # Release 0.5.0 left these files to root.
+        for path in (ada.home / "cairn", *(ada.home / "cairn").rglob("*")):
+            os.chown(path, 0, 0)
+        ada.start()
+        wait_until("the error names root", lambda: "root owns its folder" in ada.log.read_text())
+
     def test_one_user_reaches_the_cluster_of_each_folder(self):
         first, second = self.start_both(60001, 60001)
         self.assertIn("several", first.cairn("put", "owner", "x", code=2, cwd=first.home).err)

@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "base/system/file.h"
+#include "base/system/ownership.h"
 #include "core/chain/block_format.h"
 #include "core/chain/sha256.h"
 
@@ -68,8 +69,7 @@ void Acquaintance::Keep(const Hash& formed) const {
   if (path_.empty()) {
     return;
   }
-  std::error_code ignored;
-  fs::create_directories(directory_, ignored);
+  std::error_code ignored = system::CreateDirectoriesForOwner(directory_);
   const std::string draft = path_ + "." + std::to_string(::getpid());
   const int file = ::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
   if (file < 0) {
@@ -80,6 +80,7 @@ void Acquaintance::Keep(const Hash& formed) const {
   const bool whole = ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size());
   ::close(file);
   if (whole) {
+    system::GiveToFolderOwner(draft);
     // If two clients write at the same time, the first file stays.
     fs::create_hard_link(draft, path_, ignored);
     if (ignored && !fs::exists(path_, ignored)) {

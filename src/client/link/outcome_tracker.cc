@@ -1,5 +1,6 @@
 #include "client/link/outcome_tracker.h"
 
+#include "base/system/ownership.h"
 #include "base/text/text.h"
 
 namespace cairn::client {
@@ -37,7 +38,9 @@ Status OfAnotherCluster(const config::NodeAddress& asked, const Hash& formed, co
       "is " +
       formed.Hex().substr(0, kShortHash) + ", and " + known.Hex().substr(0, kShortHash) +
       " was expected; compare the addresses in the cluster file with those of the nodes" +
-      (kept_at.empty() ? "" : ", or, if the cluster was recreated, remove " + kept_at));
+      (kept_at.empty() ? ""
+                       : ", or, if the cluster was recreated, remove " + kept_at +
+                             system::AdviceIfRootOwns(kept_at)));
 }
 
 }  // namespace
