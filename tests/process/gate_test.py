@@ -83,8 +83,8 @@ class Gate(ProcessTest):
         self.assertEqual(planned.text, "cluster version 1 would become 4; nothing was changed\n")
         self.assertRegex(planned.err, r"can't be undone.*version 4")
         planned = cluster.cairn("upgrade", "--dry-run", "--json").json
-        self.assertEqual([planned[name] for name in ("cluster_version", "target_version", "changed")],
-                         [1, 5, False])
+        self.assertEqual((planned["cluster_version"], planned["target_version"]), (1, 5))
+        self.assertFalse(planned["changed"])
         for wanted, code, version in ((3, 0, 3), (3, 0, 3), (2, 2, 3), (6, 2, 3), (4, 0, 4)):
             done = cluster.cairn("upgrade", "--to", str(wanted))
             self.assertEqual((done.code, cluster.settle()[0]["cluster_version"]), (code, version),
