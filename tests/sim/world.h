@@ -356,6 +356,8 @@ class World {
   /// Now and then, a client of the node wants a signed head.
   void WantHeads(replica::Replica* replica);
   void Deliver(NodeId from, const replica::Outbound& message);
+  /// Notifies the receiver while a slow message arrives, like PeerNetwork::SlowSenders.
+  void ReportProgress(NodeId from, NodeId to, Micros arrival, std::size_t bytes);
   /// `life`: of the receiver when the message was sent.
   void Arrive(NodeId from, NodeId to, std::uint64_t life, replica::Inbound& inbound);
   /// `place`: of the receiver.

@@ -18,6 +18,8 @@ constexpr Micros kLongestStep = 100'000;
 /// TCP retransmits after at least this long, and doubles the time with each retry.
 constexpr Micros kLeastRetry = 200'000;
 constexpr Micros kRepeatEvery = 40'000;
+/// A node notices an incomplete frame after this time (net/peers/visitors.cc), with a tick on either side.
+constexpr Micros kSlowFrame = 40'000;
 
 /// Whether the network must not duplicate the message (core/replica/peer_message.h).
 bool OnlyOnce(const replica::Message& message) { return !replica::IsSaidAgain(message); }
@@ -167,8 +169,22 @@ void World::Send(NodeId from, NodeId place, const replica::Outbound& message) {
         beat != nullptr && beat->leading && beat->satisfied) {
       led_at_ = std::max(led_at_, *arrival);
     }
+    ReportProgress(from, place, *arrival, replica::SizeOf(message.message));
     At(*arrival, [this, from, place, life = life(place), sent = std::move(inbound)]() mutable {
       Arrive(from, place, life, sent);
+    });
+  }
+}
+
+void World::ReportProgress(NodeId from, NodeId to, Micros arrival, std::size_t bytes) {
+  const Micros duration = hardship_.bandwidth == 0 ? 0 : bytes * kSecond / hardship_.bandwidth;
+  for (Micros passed = kSlowFrame; passed < duration; passed += kSlowFrame) {
+    At(arrival - duration + passed, [this, from, to] {
+      if (Up(to) && !cuts_.contains({from, to})) {
+        Happen(to, [this, from, to](replica::Replica& replica) {
+          replica.transfer().NoteArriving(IdOf(from), Clock(nodes_.at(to)));
+        });
+      }
     });
   }
 }
