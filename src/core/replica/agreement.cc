@@ -218,11 +218,12 @@ void Replica::AnswerLeader(NodeId leader, const Ballot& ballot, paxos::Verdict v
 Micros Replica::RepeatAfter() const { return core_.AtLeast(core_.options.timing.heartbeat / 2); }
 
 void Replica::SayBehind(NodeId leader, const Ballot& ballot) {
-  const Repetition::Word word = {ballot, core_.acceptor.matched()};
-  // The leader would answer with the blocks that a slow fetch is bringing.
-  if (!behind_.IsDue(word, RepeatAfter(), core_.now) || transfer_.learner().IsFetchArriving()) {
+  const Repetition::Word word = {ballot, std::max(core_.acceptor.matched(), core_.log().decided())};
+  if (!behind_.IsDue(word, RepeatAfter(), core_.now) ||
+      !transfer_.learner().MaySendBehind(leader)) {
     return;
   }
+  transfer_.OnBehindSent();
   behind_.Said(word, RepeatAfter(), core_.now);
   core_.Send(leader, paxos::Behind{ballot, core_.acceptor.accepted(), core_.acceptor.matched(),
                                    core_.log().decided()});

@@ -65,10 +65,41 @@ void Learner::OnApplied() {
   }
 }
 
+Micros Learner::AnswerTime() const { return core_.AtLeast(2 * core_.options.timing.heartbeat); }
+
+bool Learner::IsFarBehind(Slot decided) const {
+  return decided > core_.log().decided() + core_.options.recent_blocks / 2;
+}
+
+bool Learner::IsStuck() const {
+  const Micros since = std::max(decided_at_, behind_since_.value_or(core_.now));
+  return core_.now > arrivals_.Since(Arrivals::kAnyPeer, since) + 2 * core_.ElectionTime();
+}
+
+bool Learner::AwaitsLeader() const {
+  return core_.now < leader_deadline_ && core_.log().decided() < asked_leader_for_ && !IsStuck();
+}
+
+bool Learner::MaySendBehind(NodeId leader) const {
+  const paxos::Heartbeat* const last = core_.election.Last(leader);
+  // The answer to the last Behind may wait behind the leader's earlier blocks. If it is lost, a fetch follows.
+  const bool is_repeated = asked_leader_for_ == core_.log().decided() + 1;
+  const bool fetches = (behind_since_ && (catch_up_.busy() || is_repeated)) ||
+                       (last != nullptr && IsFarBehind(last->decided));
+  return !catch_up_.IsArriving(arrivals_, core_.now) &&
+         (!fetches || !disks_.MayTake() || IsStuck());
+}
+
+void Learner::OnBehindSent() {
+  leader_deadline_ = core_.now + AnswerTime();
+  asked_leader_for_ = core_.log().decided() + 1;
+  in_step_ = true;  // The leader's next blocks should continue the log.
+}
+
 void Learner::AskForMore(bool goes_on) {
   const Slot decided = core_.log().decided();
   std::vector<CatchUp::Source> sources;
-  bool far = false;
+  Slot end = decided;
   for (const NodeId node : core_.election.peers()) {
     if (!core_.election.Linked(node, core_.now) || core_.election.Last(node)->decided <= decided) {
       continue;
@@ -78,18 +109,25 @@ void Learner::AskForMore(bool goes_on) {
       continue;  // it has pruned the next block (install.h)
     }
     sources.push_back({node, last.decided, last.leading});
-    far = far || last.decided > decided + core_.options.recent_blocks / 2;
+    end = std::max(end, last.decided);
   }
   behind_since_ = sources.empty() ? std::nullopt : std::optional(behind_since_.value_or(core_.now));
   const Micros since = std::max(decided_at_, behind_since_.value_or(0));
-  const bool stalled = core_.now - since > core_.AtLeast(2 * core_.options.timing.heartbeat);
+  const bool stalled = core_.now - since > AnswerTime();
   const NodeId leader =
       core_.LeaderHint() != 0 ? core_.LeaderHint() : core_.acceptor.promised().node;
   // While the previous leader's blocks still arrive, the new leader is about to send its log.
   const bool is_handover =
       !goes_on && !catch_up_.busy() && IsArrivingAfter(core_.acceptor.accepted().node, since);
-  const bool is_under_way = in_step_ && (is_handover || IsArrivingAfter(leader, since));
-  if (!sources.empty() && !is_under_way && (goes_on || far || stalled || catch_up_.busy())) {
+  // The answer to a Behind may have several messages, and a slow one is noticed only after some time.
+  const bool has_asked = core_.now < leader_deadline_ && !IsStuck();
+  const bool is_under_way =
+      in_step_ && (is_handover || has_asked || IsArrivingAfter(leader, since));
+  // Fetches alone never reach the tip of a growing chain. Once the gap stops shrinking, a Behind closes it.
+  const bool continues = goes_on && (core_.LeaderHint() == 0 || end - decided < gap_at_start_);
+  if (!sources.empty() && !is_under_way &&
+      (continues || IsFarBehind(end) || stalled || catch_up_.busy())) {
+    gap_at_start_ = catch_up_.busy() ? gap_at_start_ : end - decided;
     catch_up_.BePatient(core_.ElectionTime());
     for (const CatchUp::Question& question :
          catch_up_.Ask(decided, sources, core_.now, arrivals_)) {

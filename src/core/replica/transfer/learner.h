@@ -1,6 +1,9 @@
 #pragma once
 // Fetches decided blocks from peers: those that this node missed (catch_up.h), and those that its
 // disk has lost (repair.h). It also sends the blocks that peers ask for.
+//
+// The leader answers a Behind with the same blocks that a Fetch brings. So a node has only one of the two
+// requests open, unless it has received no block for two election timeouts.
 
 #include <functional>
 #include <map>
@@ -34,9 +37,12 @@ class Learner {
     arrivals_.Note(peer, std::max(at, core_.election.HeardAt(peer)));
   }
   /// Sets whether the leader's last blocks continued the log. If so, its next ones need no fetch.
-  void SetInStep(bool in_step) { in_step_ = in_step; }
+  void SetInStep(bool in_step) { in_step_ = in_step || AwaitsLeader(); }
   [[nodiscard]] const Arrivals& arrivals() const { return arrivals_; }
-  [[nodiscard]] bool IsFetchArriving() const { return catch_up_.IsArriving(arrivals_, core_.now); }
+  /// Returns false if a Behind would ask the leader for blocks that this node fetches, or is about to fetch.
+  [[nodiscard]] bool MaySendBehind(NodeId leader) const;
+  /// Delays further fetches until the leader has had time to answer.
+  void OnBehindSent();
 
   /// Drops the blocks that wait for earlier ones, and the open questions.
   void ForgetPieces() { catch_up_.Stop(); }
@@ -71,6 +77,14 @@ class Learner {
   [[nodiscard]] bool IsArrivingAfter(NodeId peer, Micros since) const {
     return since != 0 && arrivals_.IsArriving(peer, since, core_.ElectionTime(), core_.now);
   }
+  /// Returns the time within which a peer's answer arrives, or is noticed as a slow message.
+  [[nodiscard]] Micros AnswerTime() const;
+  /// Returns whether a peer with this decided slot is so far ahead that this node fetches without delay.
+  [[nodiscard]] bool IsFarBehind(Slot decided) const;
+  /// Returns whether a peer is ahead, and no block has arrived or made progress for two election timeouts.
+  [[nodiscard]] bool IsStuck() const;
+  /// Returns whether the first block of the answer to a Behind can still be expected.
+  [[nodiscard]] bool AwaitsLeader() const;
   void AskForMore(bool goes_on);
   /// A node without a vote that is ahead of the leader may have another chain. Its blocks show that.
   void AskWhoIsAhead();
@@ -89,7 +103,10 @@ class Learner {
   bool waits_ = false;                      // until the blocks that are here are applied
   Slot last_decided_;                       // to notice that no blocks come
   Micros decided_at_;
-  Micros fetch_until_ = 0;  // the deadline of a candidate's Fetch
+  Micros leader_deadline_ = 0;  // for the answer to the last Behind
+  Slot asked_leader_for_ = 0;   // the first undecided slot at the last Behind
+  Slot gap_at_start_ = 0;       // the number of missing blocks when the last round of fetches began
+  Micros fetch_until_ = 0;      // the deadline of a candidate's Fetch
   std::map<NodeId, Slot> fetched_;
   Slot restored_ = 0;
   Micros restored_at_;

@@ -74,6 +74,7 @@ class StateTransfer {
   void OnFetchPart(NodeId from, const FetchPart& ask) { install_.OnFetchPart(from, ask); }
   void OnPart(NodeId from, const Part& part) { install_.OnPart(from, part); }
   void SetInStep(bool in_step) { learner_.SetInStep(in_step); }
+  void OnBehindSent() { learner_.OnBehindSent(); }
   void FetchForCandidate(NodeId node) { learner_.FetchForCandidate(node); }
   [[nodiscard]] std::optional<Request> NextRecord() { return pruning_.NextRecord(); }
 
