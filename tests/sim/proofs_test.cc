@@ -109,6 +109,39 @@ TEST(ProvingTest, OnlyTheNodeWithAStrayKeyRebuildsItsState) {
   }
 }
 
+TEST(ProvingTest, AnOutvotedNodeRebuildsItsStateEvenIfItIsKilledFirst) {
+  for (std::uint64_t seed = 1; seed <= kSeedsToProve; ++seed) {
+    Proving cluster(3, seed);
+    World& world = cluster.world;
+    world.SetStrayNode(2);
+    ASSERT_TRUE(world.WantStatement(1, {.kind = chain::Question::Kind::kEntries}, [](auto&) {}));
+    ASSERT_TRUE(world.RunUntil(
+        [&] { return world.replica(1).statements().mismatches().contains(2); }, kSecond));
+    ASSERT_EQ(world.stray_node(), 2U);
+    world.KillFor(2, seed * seed * 50'000);
+    EXPECT_TRUE(world.RunUntil([&] { return world.stray_node() == 0; }, 5 * kSecond))
+        << "seed " << seed;
+    EXPECT_EQ(cluster.Trouble(), "none");
+  }
+}
+
+// No peer knows of the difference, so a kill after the report would leave the wrong state in service.
+TEST(ProvingTest, ANodeQuarantinesItsWrongStateBeforeItReportsIt) {
+  for (std::uint64_t seed = 1; seed <= kSeedsToProve; ++seed) {
+    Proving cluster(3, seed);
+    World& world = cluster.world;
+    world.SetStrayNode(1);
+    bool has_replied = false;
+    ASSERT_TRUE(world.WantStatement(1, {.kind = chain::Question::Kind::kEntries},
+                                    [&](auto&) { has_replied = true; }));
+    const auto has_stopped_or_reported = [&] {
+      return !world.Up(1) || has_replied || !world.replica(1).statements().mismatches().empty();
+    };
+    ASSERT_TRUE(world.RunUntil(has_stopped_or_reported, kSecond));
+    EXPECT_EQ(world.stray_node(), 0U) << "seed " << seed;
+  }
+}
+
 TEST(ProvingTest, KeysThatAreLostOneByOneNeedNoRecovery) {
   Proving cluster(3, 1);
   for (const NodeId node : cluster.world.ids()) {

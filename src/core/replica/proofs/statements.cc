@@ -15,6 +15,9 @@ constexpr Micros kMismatchShownFor = 3600 * kSecond;
 constexpr std::size_t kMaxRefusalBytes = 256;
 /// Complete collections wait for late answers only while there are fewer collections than this.
 constexpr std::size_t kMaxCollections = 1024;
+/// A dispute ends after so many wrong answers or refusals: release 0.4.0 never rebuilds its state, and a node
+/// can't answer for a pruned head.
+constexpr unsigned kMaxDisputeReplies = 30;
 
 bool CanAnswer(const paxos::Heartbeat& peer, const chain::Question& question) {
   return question.kind == chain::Question::Kind::kChanges ? peer.signs_changes
@@ -105,6 +108,12 @@ void Statements::Recheck(const chain::Head& head, const chain::Question& questio
   }
 }
 
+void Statements::Notify(NodeId node, Dispute* dispute) {
+  const AskStatement& ask = dispute->ask;
+  core_.SendEarly(node, AskStatement{0, ask.size, ask.root, ask.question, /*is_disputed=*/true});
+  dispute->ask_at = core_.now + (dispute->replies + 1) * core_.AtLeast(kAskAgainAfter);
+}
+
 void Statements::Work(const StatementSources& sources, const std::function<bool()>& time_is_up) {
   using Progress = StatementMaker::Progress;
   // The jobs take turns, so that a long one does not delay the others.
@@ -162,6 +171,16 @@ void Statements::Finish(Job* job, const Status& status, const StatementSources& 
 }
 
 void Statements::OnReply(NodeId from, const StatementReply& reply) {
+  if (const auto open = disputes_.find(from);
+      open != disputes_.end() && open->second.ask.id == reply.id) {
+    Dispute& dispute = open->second;
+    if (reply.digest == dispute.digest || ++dispute.replies == kMaxDisputeReplies) {
+      disputes_.erase(open);
+    } else {
+      Notify(from, &dispute);
+    }
+    return;
+  }
   const auto found = collections_.find(reply.id);
   if (found == collections_.end() || !found->second.signers.contains(from) ||
       found->second.answers.contains(from)) {
@@ -198,10 +217,20 @@ void Statements::Evaluate(Collection* collection) {
   const auto majority = std::ranges::find_if(
       by_digest, [quorum](const auto& group) { return group.second.size() >= quorum; });
   for (const auto& [node, answer] : collection->answers) {
-    if (majority != by_digest.end() && answer.digest != majority->first) {
-      Report(node, /*is_outvoted=*/true, collection);
-      is_state_wrong_ = is_state_wrong_ || (node == self && majority->second.size() > 1);
+    if (majority == by_digest.end() || answer.digest == majority->first) {
+      continue;
     }
+    if (node == self && majority->second.size() > 1) {
+      is_state_wrong_ = true;
+      return;
+    }
+    if (core_.IsPeer(node) && !collection->reported.contains(node)) {
+      const chain::Head& head = collection->head;
+      disputes_[node] = {{core_.Random(0), head.size, head.root, collection->question},
+                         majority->first};
+      Notify(node, &disputes_[node]);
+    }
+    Report(node, /*is_outvoted=*/true, collection);
   }
   const auto own = collection->answers.find(self);
   if (collection->verdict || own == collection->answers.end()) {
@@ -259,9 +288,6 @@ void Statements::Report(NodeId node, bool is_outvoted, Collection* collection) {
   }
   if (node == self) {
     std::erase_if(mismatches_, [](const auto& each) { return !each.second.is_outvoted; });
-  } else if (is_outvoted && core_.IsPeer(node)) {
-    core_.SendEarly(node, AskStatement{0, collection->head.size, collection->head.root,
-                                       collection->question, /*is_disputed=*/true});
   }
   const std::string than = is_outvoted ? "the majority" : "node " + std::to_string(self);
   const std::string advice =
@@ -300,6 +326,13 @@ void Statements::Tick() {
     }
     if (!collection.verdict && core_.now >= collection.asked_at + core_.AtLeast(kAskAgainAfter)) {
       Ask(id, &collection);
+    }
+  }
+  for (auto& [node, dispute] : disputes_) {
+    if (core_.now >= dispute.ask_at && core_.IsPeer(node) &&
+        core_.election.Heard(node, core_.now)) {
+      dispute.ask_at = core_.now + core_.AtLeast(kAskAgainAfter);
+      core_.SendEarly(node, dispute.ask);
     }
   }
   std::erase_if(collections_, [this](const auto& each) {

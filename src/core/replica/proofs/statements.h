@@ -8,6 +8,8 @@
 // shows a wrong state. It is reported and never collected, also if it arrives after the proof is complete.
 // The outvoted node is notified, and asks the others the same question. It stops and rebuilds its state only
 // when it has itself verified the signatures of a majority, and of at least two peers, under another answer.
+// It does not report that difference while it still has the state, because a crash would forget the verdict.
+// For the same reason, the notifying node repeats the question until it gets the majority's answer.
 // S3: a node works on a bounded number of statements, each for a bounded time.
 
 #include <cstdint>
@@ -84,12 +86,22 @@ class Statements {
     bool is_taken = false;
   };
 
+  /// A question that an outvoted peer has not yet answered like the majority.
+  struct Dispute {
+    AskStatement ask;
+    Hash digest;  // of the majority's answer
+    Micros ask_at = 0;
+    unsigned replies = 0;
+  };
+
   [[nodiscard]] Micros Deadline() const;
   /// Returns the signers that have not replied, but can be expected to.
   [[nodiscard]] std::vector<NodeId> Awaited(const Collection& collection) const;
   void Ask(Id id, Collection* collection);
   /// Collects the answers to a disputed question, only to compare them with this node's.
   void Recheck(const chain::Head& head, const chain::Question& question);
+  /// Notifies an outvoted peer, and schedules the next question to it.
+  void Notify(NodeId node, Dispute* dispute);
   void Finish(Job* job, const Status& status, const StatementSources& sources);
   /// Compares the answers, and sets the verdict if it is known.
   void Evaluate(Collection* collection);
@@ -104,6 +116,7 @@ class Statements {
   std::size_t open_ = 0;  // collections that are not taken
   std::map<NodeId, Mismatch> mismatches_;
   std::uint64_t mismatch_count_ = 0;
+  std::map<NodeId, Dispute> disputes_;
   std::optional<Id> recheck_;
   bool is_state_wrong_ = false;
 };

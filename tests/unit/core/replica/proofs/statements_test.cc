@@ -69,9 +69,8 @@ TEST_F(StatementsTest, ANodeStopsOnlyIfTheMajorityContradictsIt) {
   const Statements::Id id = Begin();
   Reply(2, id, 7);
   Reply(3, id, 7);
-  EXPECT_EQ(VerdictOf(id).code(), Code::kIntegrity);
-  EXPECT_EQ(node_->statements().mismatches().size(), 1U);
-  EXPECT_TRUE(node_->statements().mismatches().contains(1));
+  EXPECT_EQ(VerdictOf(id).message(), "open");
+  EXPECT_FALSE(node_->statements().mismatches().contains(1));
   node_.Pass(10'000);
   EXPECT_TRUE(node_.Exited(ExitReason::Kind::kWrongState));
 }
@@ -89,6 +88,49 @@ TEST_F(StatementsTest, ADisputeIsCheckedWithTheOtherNodes) {
   node_.Pass(3 * kSecond);
   EXPECT_FALSE(node_->exit_reason());
   EXPECT_TRUE(node_->statements().IsIdle());
+}
+
+class DisputeTest : public StatementsTest {
+ protected:
+  void SetUp() override {
+    StatementsTest::SetUp();
+    const Statements::Id id = Begin();
+    Reply(2, id, 1);
+    Reply(3, id, 7);
+    EXPECT_TRUE(VerdictOf(id).ok());
+    node_.Turns();
+  }
+  /// Waits for a repeated question to node 3, and answers it. Returns false if there is none.
+  bool AnswerAgain(Revision revision) {
+    node_.Forget();
+    node_.Pass(10 * kSecond);
+    const auto asked = node_.Said<AskStatement>(3);
+    if (asked.empty()) {
+      return false;
+    }
+    node_.Forget();
+    Reply(3, asked.back().id, revision);
+    node_.Turns();
+    return true;
+  }
+};
+
+TEST_F(DisputeTest, AnOutvotedPeerIsNotifiedUntilItAnswersLikeTheMajority) {
+  ASSERT_TRUE(AnswerAgain(7));
+  ASSERT_EQ(node_.Said<AskStatement>(3).size(), 1U);
+  EXPECT_TRUE(node_.Said<AskStatement>(3)[0].is_disputed);
+  ASSERT_TRUE(AnswerAgain(1));
+  EXPECT_TRUE(node_.Said<AskStatement>(3).empty());
+  EXPECT_FALSE(AnswerAgain(1));
+  EXPECT_EQ(node_->statements().mismatch_count(), 1U);
+}
+
+TEST_F(DisputeTest, APeerThatNeverRebuildsIsAskedABoundedNumberOfTimes) {
+  int answers = 0;
+  while (answers < 100 && AnswerAgain(7)) {
+    ++answers;
+  }
+  EXPECT_EQ(answers, 30);
 }
 
 TEST_F(StatementsTest, OnlyAMajoritySaysWhichNodeToStop) {
