@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/common/check.h"
+#include "base/common/return_if_error.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/directory/base.h"
 #include "storage/files/files.h"
@@ -16,6 +17,7 @@ namespace cairn::storage {
 namespace {
 
 constexpr std::string_view kWrongCheckpoint = "wrong-checkpoint-";
+constexpr char kWrongStateFolder[] = "state.wrong";
 constexpr std::size_t kLongestWrongStateMark = 64;
 
 std::string WrongStateMarkOf(const std::string& directory) {
@@ -47,16 +49,16 @@ Status DeleteHistoryTree(const std::string& directory) {
 }
 
 Status SetAsideWrongState(const std::string& directory, Slot slot) {
-  Status status = slot == 0 ? Status::Ok()
-                            : ReplaceFile(WrongStateMarkOf(directory), std::to_string(slot) + "\n");
-  status = status.ok() ? QuarantineIfThere(directory, "versions") : status;
-  status = status.ok() ? QuarantineIfThere(directory, "state") : status;
-  status = status.ok() ? DeleteHistoryTree(directory) : status;
-  return status.ok() && slot != 0
-             ? MoveToQuarantine(directory, "checkpoints/" + std::to_string(slot),
-                                std::string(kWrongCheckpoint) + std::to_string(slot))
-                   .status()
-             : status;
+  const std::string path = AbsolutePath(directory) + "/";
+  CAIRN_RETURN_IF_ERROR(MoveDurably(path + "state", path + kWrongStateFolder));
+  if (slot == 0) {
+    return ResumeQuarantine(directory).status();
+  }
+  CAIRN_RETURN_IF_ERROR(ReplaceFile(WrongStateMarkOf(directory), std::to_string(slot) + "\n"));
+  CAIRN_RETURN_IF_ERROR(ResumeQuarantine(directory).status());
+  return MoveToQuarantine(directory, "checkpoints/" + std::to_string(slot),
+                          std::string(kWrongCheckpoint) + std::to_string(slot))
+      .status();
 }
 
 }  // namespace
@@ -88,6 +90,16 @@ DamageReport HandleDamage(const std::string& directory, DamagedPart part, const 
       break;
   }
   return report(SetAsideWrongState(directory, slot));
+}
+
+Result<bool> ResumeQuarantine(const std::string& directory) {
+  Result<bool> is_pending = Exists(directory + "/" + kWrongStateFolder);
+  if (is_pending.ok() && is_pending.value()) {
+    CAIRN_RETURN_IF_ERROR(QuarantineIfThere(directory, "versions"));
+    CAIRN_RETURN_IF_ERROR(DeleteHistoryTree(directory));
+    CAIRN_RETURN_IF_ERROR(MoveToQuarantine(directory, kWrongStateFolder, "state").status());
+  }
+  return is_pending;
 }
 
 Result<Slot> FinishWrongState(const std::string& directory, Slot base) {

@@ -1,12 +1,14 @@
 """P2, S2: a node whose state is wrong, although its checksums hold, finds that out and rebuilds."""
 
+from harness import power_loss
 from harness.case import ProcessTest, report_of
 from harness.cluster import run_cairn, wait_until
 from recovery.crash_load import CRASH_PROGRAM
 from harness.pruned import Past
+from harness.steps import Steps, put_back
 
 
-class WrongDigest(ProcessTest):
+class _WrongState(ProcessTest):
     def setUp(self):
         self.cluster = self.make_cluster(3).form()
         self.past = Past(self.cluster)
@@ -24,6 +26,8 @@ class WrongDigest(ProcessTest):
         self.assertEqual(served, b"below the basd")
         self.assertFalse(report_of(self.cluster, node_id)["wrong_digest"])
 
+
+class WrongDigest(_WrongState):
     def assert_a_pruning_repairs(self, wrong):
         cluster, node = self.cluster, self.cluster[wrong]
         self.past.prune()
@@ -74,3 +78,60 @@ class WrongDigest(ProcessTest):
         self.falsify(1)
         self.cluster.lead(1)
         self.assert_a_pruning_repairs(1)
+
+
+class WrongStateAndCrash(_WrongState):
+    def ask_for_proof(self, node_id):
+        self.cluster.start_client("get", "last", "--node", str(node_id),
+                                  "--proof", self.cluster.directory / "proof")
+
+    def assert_right_alone(self, node):
+        """No peer runs that could show the difference again."""
+        node.start(wrap=())
+        served = self.cluster.get("last", "--stale", "--node", str(node.id), "--timeout", "60")
+        self.assertEqual(served, b"below the base")
+        self.assertEqual(len(list(node.data.glob("quarantine/state*"))), 1)
+        self.assertFalse((node.data / "state.wrong").exists())
+
+    def falsify_and_store(self, node):
+        self.past.put("later", b"so that the ledger knows the key's block as decided")
+        self.falsify(node.id)
+
+    def test_no_crash_after_the_report_brings_the_wrong_value_back(self):
+        cluster, node = self.cluster, self.cluster[1]
+        self.assertEqual(cluster.stop(), [0, 0, 0])
+        cluster.wrap_of = power_loss.wrap
+        cluster.start(1, 2, 3)
+        cluster.settle()
+        self.falsify_and_store(node)
+        steps = Steps(node)
+        unreported = 0
+
+        def is_over():
+            nonlocal unreported
+            if "DIFFER" not in node.log():
+                unreported = len(steps.images)
+            return "replayed" in node.log().partition("DIFFER")[2]
+
+        self.ask_for_proof(1)
+        images = steps.follow(is_over)
+        moved = [i for i, each in enumerate(images) if (each.folder / "node1/state.wrong").exists()]
+        for image in images[min([unreported, *moved]):]:
+            with self.subTest(str(image)):
+                put_back(cluster, image.folder)
+                try:
+                    self.assert_right_alone(node)
+                finally:
+                    node.kill()
+
+    def test_a_state_that_cannot_be_quarantined_is_not_served(self):
+        cluster, node = self.cluster, self.cluster[1]
+        self.falsify_and_store(node)
+        (node.data / "quarantine").write_text("a file in place of the folder")
+        self.ask_for_proof(1)
+        node.says("ITS STATE DIFFERS")
+        self.assertEqual(node.wait_exit(), 1)
+        cluster.kill(2, 3)
+        (node.data / "quarantine").unlink()
+        self.assert_right_alone(node)
+        node.says("ITS STATE DIFFERS")

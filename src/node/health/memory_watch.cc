@@ -89,13 +89,14 @@ void MemoryWatch::OnWrongState(Slot slot) {
     OnDamage(DamagedPart::kCheckpoint, read.message(), slot);
     return;
   }
+  // The log line follows the change of the directory, so that no crash can undo what it reports.
+  OnDamage(DamagedPart::kWrongState, "its state differs from that of the quorum, and is rebuilt",
+           slot);
   spdlog::error(
       "ITS STATE DIFFERS: its {} has another digest than that of a quorum, so its earlier answers "
       "may have been wrong. It keeps the state in {}/quarantine, and rebuilds. Check this "
       "machine's memory and disk",
       slot == 0 ? "answer for a proof" : "checkpoint of slot " + std::to_string(slot), path);
-  OnDamage(DamagedPart::kWrongState, "its state differs from that of the quorum, and is rebuilt",
-           slot);
 }
 
 void MemoryWatch::Wipe() {

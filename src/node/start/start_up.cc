@@ -147,6 +147,14 @@ class Start {
   }
 
   Status OpenSavedState() {
+    const Result<bool> resumed = storage::ResumeQuarantine(path_);
+    CAIRN_RETURN_IF_ERROR(resumed.status());
+    if (resumed.value()) {
+      talk_.say(
+          "ITS STATE DIFFERS from that of a quorum, as the last run has found. It keeps the state "
+          "in " +
+          path_ + "/quarantine, and rebuilds");
+    }
     const Result<Slot> reloads_at = storage::FinishWrongState(path_, ledger().base());
     CAIRN_RETURN_IF_ERROR(reloads_at.status());
     durable_.reloads_at = reloads_at.value();
