@@ -52,6 +52,8 @@ struct CallRecord {
   std::string detail = {};    ///< Continues the name, as in ` = "42"`.
   std::string outcome = {};   ///< Empty until the node has replied.
   std::uint64_t request = 0;  ///< Equal for the retransmissions of a write; 0 for other calls.
+  bool has_failed = false;    ///< The outcome is an error, or a condition that does not hold.
+  bool is_native = false;
   bool touches_prefix = true;
   bool may_be_stale = false;  ///< Action::kServeStale applies to it.
   bool is_breakpoint = false;
@@ -62,8 +64,8 @@ struct CallRecord {
 
   static auto Fields(auto& self) {
     return std::tie(self.id, self.kind, self.name, self.detail, self.outcome, self.request,
-                    self.touches_prefix, self.may_be_stale, self.is_breakpoint, self.revision,
-                    self.shortest_lease, self.has_watch);
+                    self.has_failed, self.is_native, self.touches_prefix, self.may_be_stale,
+                    self.is_breakpoint, self.revision, self.shortest_lease, self.has_watch);
   }
 };
 

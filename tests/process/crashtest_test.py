@@ -169,6 +169,20 @@ class CrashtestFaults(_CrashtestCase):
         self.assertIn("skipped (the lease's TTL of 3600 s exceeds --timeout)", done.text)
         self.assertIn("0 of 1 crash points passed; 1 skipped", done.err)
 
+    def test_a_lease_that_did_not_expire_is_no_pass(self):
+        done = self.crashtest(3, "--point", "2:lease", "--", "sh", "-c", """
+            lease=$(cairn lease grant 50s); timeout 2 cairn put k v
+            cairn lease revoke "${lease%% *}"; sleep 0.5""")
+        self.assertIn("skipped (the command went on before a lease expired", done.text)
+
+    def test_the_history_is_compacted_although_the_marks_end_at_once(self):
+        require("etcdctl")
+        self.crashtest(0, "--point", "2:compact", "--", "sh", "-c", """cd "$CAIRN_RUN_DIR"
+            etcdctl put k 1; etcdctl watch k --rev 2 >events 2>&1 &
+            until grep -q PUT events; do sleep 0.05; done
+            cairn crashtest --begin; etcdctl put k 2; cairn crashtest --end
+            until grep -q compacted events; do sleep 0.05; done""")
+
     def test_a_closed_watch_gives_no_points(self):
         require("etcdctl")
         report = self.crashtest(0, "--json", "--faults", "before,watch", "--setup", "cairn put k v",
@@ -179,10 +193,11 @@ class CrashtestFaults(_CrashtestCase):
 
     def test_cairns_own_watch_survives_all_faults_of_watches(self):
         done = self.crashtest(0, "--faults", "watch,compact,late-watch", "--settle", "0.4", "--",
-                              "sh", "-c", """cd "$CAIRN_RUN_DIR"; cairn watch k >events 2>log &
+                              "sh", "-c", """cd "$CAIRN_RUN_DIR";
+            cairn watch "" --prefix >events 2>log &
             until grep -q watching log; do sleep 0.05; done; sleep 0.5; cairn put k v
-            until grep -q '"v"' events; do sleep 0.05; done""")
-        self.assertIn('watch 1, watch "k": starts late ... ok', done.text)
+            until grep -q '"v"' events; do sleep 0.05; done; test "$(wc -l <events)" = 1""")
+        self.assertEqual(done.text.count(" ... ok"), 3, done.text)
 
 
 class CrashtestSuites(_CrashtestCase):
@@ -221,15 +236,23 @@ class CrashtestSuites(_CrashtestCase):
         self.assertRegex(request, r'put "key\d+"')
 
     def test_a_write_of_only_some_runs_is_skipped(self):
-        for script, code, result in (("cairn put k v", 0, "skipped"),
-                                     ("cairn put other v", 3, "not_reached"),
-                                     ("cairn put other v; }; { cairn get key$$; :", 0, "skipped")):
-            report = self.crashtest(code, "--json", "--faults", "before", "--", "sh", "-c",
-                                    f"cairn put k v; ! mkdir once || {{ {script}; }}").json
-            self.assertEqual([point["result"] for point in report["points"]], ["passed", result])
+        for first_run_only, each_run, code, result in (
+                ("cairn put k v", "", 3, "not_reached"),
+                ("cairn put schema 2", "", 3, "not_reached"),
+                ("cairn put k w --if-absent", "", 0, "skipped"),
+                ("cairn put schema 2", "cairn get key$$", 0, "skipped")):
+            script = f"cairn put k v; ! mkdir once || {first_run_only}; {each_run or ':'}; exit 0"
+            report = self.crashtest(code, "--json", "--faults", "before", "--", "sh", "-c", script)
+            self.assertEqual([each["result"] for each in report.json["points"]], ["passed", result])
             (self.folder / "once").rmdir()
 
+    def test_another_call_does_not_stand_in_for_a_missing_one(self):
+        report = self.crashtest(3, "--json", "--faults", "before", "--", "sh", "-c",
+                                "! mkdir once || cairn put schema 2; cairn put ready 1").json
+        self.assertEqual([each["result"] for each in report["points"]], ["not_reached", "passed"])
+
     def test_marks_do_nothing_outside_a_crash_test(self):
+        self.environment["CAIRN_RUN_DIR"] = str(self.folder)
         for mark in ("--begin", "--end"):
             self.assertEqual(self.crashtest(0, mark).text, "")
 

@@ -123,7 +123,11 @@ CrashPlan PlanCrashPoints(const std::vector<LoggedCall>& calls, bool has_marks,
   std::vector<std::uint32_t> occurrences;
   std::map<std::pair<CallKind, std::string>, std::uint32_t> counts;
   std::map<std::pair<std::string, Revision>, int> equal_reads;
+  const auto first_run = std::make_shared<FirstRun>();
+  first_run->has_marks = has_marks;
   for (const LoggedCall& call : calls) {
+    first_run->identities.insert(api::IdentityOf(call.name));
+    first_run->has_failed_write |= call.kind == CallKind::kWrite && call.has_failed;
     occurrences.push_back(++counts[{call.kind, api::IdentityOf(call.name)}]);
     if (!call.touches_prefix || (has_marks && !call.is_marked) ||
         (call.kind == CallKind::kRead &&
@@ -152,7 +156,7 @@ CrashPlan PlanCrashPoints(const std::vector<LoggedCall>& calls, bool has_marks,
   for (const auto& [index, fault] : chosen) {
     const LoggedCall& call = calls[index];
     plan.points.push_back({fault, call.number, api::IdentityOf(call.name), occurrences[index],
-                           /*has_first_run=*/true, has_marks, call.shortest_lease});
+                           call.shortest_lease, first_run});
   }
   return plan;
 }

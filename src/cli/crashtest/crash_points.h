@@ -2,6 +2,7 @@
 // The faults of a crash test, and the points at which it injects them.
 
 #include <cstdint>
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
@@ -50,6 +51,13 @@ struct LoggedCall : api::CallRecord {
   }
 };
 
+/// What the run without a fault has shown.
+struct FirstRun {
+  std::set<std::string> identities;
+  bool has_marks = false;
+  bool has_failed_write = false;  ///< As after a conflict, so other runs may make fewer writes.
+};
+
 struct CrashPoint {
   Fault fault = Fault::kBefore;
   std::uint32_t number = 0;  ///< Of the call among those of its kind; 0: a run without a fault.
@@ -57,10 +65,8 @@ struct CrashPoint {
   /// (api::IdentityOf) and occurrence, whatever its number is.
   std::string identity = {};
   std::uint32_t occurrence = 0;
-  // What the run without a fault has shown. A point that the user names has no such run.
-  bool has_first_run = false;
-  bool needs_marks = false;
-  std::uint32_t lease_seconds = 0;  ///< The shortest lease at this call.
+  std::uint32_t lease_seconds = 0;  ///< The shortest lease at this call in the first run.
+  std::shared_ptr<const FirstRun> first_run = nullptr;  ///< Null if the user has named the point.
 };
 
 /// Parses a list such as "before,lease". `all` includes `kill` only if the test has a check.

@@ -144,6 +144,8 @@ std::string Details(const RunOptions& options, const CrashPoint& point, const Cr
   const bool has_failed = run.exit_code != 0 || run.check_exit_code != 0;
   const char* const sentence =
       !run.is_reached && has_failed ? "This run failed without any fault."
+      : !run.is_reached && point.first_run == nullptr
+          ? "The command did not make this call. Leave out --point to test all its calls."
       : !run.is_reached ? "The command did not make this call. It must start each run afresh, so "
                           "keep its files in $CAIRN_RUN_DIR."
       : run.only_cuts   ? "The node applied the write, but the connection was cut before the reply."
@@ -194,7 +196,7 @@ Verdict Judge(const RunOptions& options, Fault fault, const CrashRun& run) {
   }
   const bool may_fail = run.is_reached && RowOf(fault).allows_failure && !options.check.empty();
   return run.check_exit_code != 0 || (run.exit_code != 0 && !may_fail) ? Verdict::kFailed
-         : run.is_reached                                              ? Verdict::kPassed
+         : run.skipped.empty()                                         ? Verdict::kPassed
                                                                        : Verdict::kSkipped;
 }
 

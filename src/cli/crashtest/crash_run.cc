@@ -30,11 +30,15 @@ constexpr useconds_t kFaultPollInterval = 10'000;
 constexpr Micros kNoLimit = 7 * 24 * 3600 * kSecond;
 constexpr Micros kOutcomeTimeout = 60 * kSecond;
 constexpr Micros kMarkTimeout = 120 * kSecond;
-/// Names an empty folder for the command's own files. A mark is a file beside it, which the run deletes.
-constexpr char kRunDirVariable[] = "CAIRN_RUN_DIR";
+/// Names the run's folder. A mark is a file there, which the run deletes once it has noted the mark.
+constexpr char kMarksVariable[] = "CAIRN_CRASHTEST_MARKS";
 
-std::string MarkFile(const std::string& run_dir, bool begins) {
-  return run_dir + (begins ? ".begin" : ".end");
+std::string MarkFile(const std::string& folder, bool begins) {
+  return folder + (begins ? "/begin" : "/end");
+}
+
+bool HasLease(const std::vector<api::LeaseState>& leases, api::LeaseId id) {
+  return std::ranges::count(leases, id, &api::LeaseState::id) > 0;
 }
 
 bool IsPresent(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
@@ -51,8 +55,10 @@ class FaultRun {
     const Micros began = system::MonotonicNow();
     std::error_code ignored;
     std::filesystem::remove_all(folder_, ignored);
-    status_ = storage::MakeDirectories(run_dir_);
-    ::setenv(kRunDirVariable, run_dir_.c_str(), 1);
+    const std::string files = folder_ + "/files";
+    status_ = storage::MakeDirectories(files);
+    ::setenv("CAIRN_RUN_DIR", files.c_str(), 1);
+    ::setenv(kMarksVariable, folder_.c_str(), 1);
     Try([this] { return cluster_.Start(folder_, options_.etcd_port); });
     run_.setup_exit_code = RunShell(options_.setup, kSetupOutput);
     if (run_.setup_exit_code == 0) {
@@ -70,8 +76,8 @@ class FaultRun {
   void Poll() {
     Try([this] { return cluster_.Poll(); });
   }
-  std::map<api::LeaseId, std::uint32_t> Leases() {
-    std::map<api::LeaseId, std::uint32_t> leases;
+  std::vector<api::LeaseState> Leases() {
+    std::vector<api::LeaseState> leases;
     Try([&] {
       auto listed = cluster_.Leases();
       leases = listed.ok() ? listed.value() : leases;
@@ -95,8 +101,8 @@ class FaultRun {
 
   /// Polls the node, the running process, its marks and the signals once.
   void Tick() {
-    const bool has_begin = IsPresent(MarkFile(run_dir_, true));
-    has_end_ = IsPresent(MarkFile(run_dir_, false));
+    const bool has_begin = IsPresent(MarkFile(folder_, true));
+    has_end_ = IsPresent(MarkFile(folder_, false));
     Poll();  // It logs all calls from before these marks.
     if (has_end_ && !is_injecting_) {
       TakeMark(false);
@@ -122,7 +128,7 @@ class FaultRun {
       run_.are_marks_in_order = run_.are_marks_in_order && begins != cluster_.is_marked;
       cluster_.is_marked = begins;
     }
-    ::unlink(MarkFile(run_dir_, begins).c_str());
+    ::unlink(MarkFile(folder_, begins).c_str());
   }
 
   void PollUntil(const std::function<bool()>& is_done) {
@@ -134,13 +140,12 @@ class FaultRun {
     PollUntil([this] { return !process_; });
     return exit_code_;
   }
-  /// Returns early if `is_done`, or if the command has ended or reached --end. Returns false in the latter cases.
-  bool Wait(Micros time, const std::function<bool()>& is_done = nullptr) {
+  /// Returns early if `is_done`, or if the command has ended or reached --end.
+  void Wait(Micros time, const std::function<bool()>& is_done = nullptr) {
     const Micros until = system::MonotonicNow() + time;
     PollUntil([&] {
       return !process_ || has_end_ || system::MonotonicNow() >= until || (is_done && is_done());
     });
-    return process_ && !has_end_;
   }
 
   int RunShell(const std::string& command, const char* output_name) {
@@ -193,7 +198,8 @@ class FaultRun {
   std::string WhyNotApplicable() {
     const Fault fault = point_.fault;
     const std::uint32_t lease = held_call().shortest_lease;
-    if ((point_.needs_marks || run_.marks > 0) && !held_call().is_marked) {
+    if (((point_.first_run != nullptr && point_.first_run->has_marks) || run_.marks > 0) &&
+        !held_call().is_marked) {
       return "the call came outside --begin and --end";
     }
     if (fault == Fault::kLease && lease * kSecond > options_.timeout) {
@@ -269,29 +275,40 @@ class FaultRun {
     plan().action = Action::kServe;
     Poll();
     for (const auto& lease : Leases()) {
-      if (!setup_leases_.contains(lease.first)) {
-        Try([&] { return cluster_.Revoke(lease.first); });
+      if (!HasLease(setup_leases_, lease.id)) {
+        Try([&] { return cluster_.Revoke(lease.id); });
       }
     }
-    ::unlink(MarkFile(run_dir_, false).c_str());
+    ::unlink(MarkFile(folder_, false).c_str());
     cluster_.AddNote("the command is killed, its leases are revoked, and it runs again");
     StartProcess(options_.command, kCommandOutput);
   }
 
   void ExpireLeases() {
     plan().holds_keep_alives = true;
-    auto held = Leases();
     Poll();
+    const Micros began = system::MonotonicNow();
+    std::vector<api::LeaseState> held = Leases();
     std::erase_if(held,
-                  [this](const auto& lease) { return lease.second * kSecond > options_.timeout; });
-    const auto have_expired = [&] {
-      return std::ranges::none_of(Leases(),
-                                  [&](const auto& lease) { return held.contains(lease.first); });
-    };
-    if (Wait(2 * options_.timeout + 10 * kSecond, have_expired)) {
+                  [this](const auto& lease) { return lease.seconds * kSecond > options_.timeout; });
+    bool has_expired = false;
+    Wait(2 * options_.timeout + 10 * kSecond, [&] {
+      const std::vector<api::LeaseState> present = Leases();
+      std::erase_if(held, [&](const api::LeaseState& lease) {
+        const bool has_ended = !HasLease(present, lease.id);
+        // The command may also revoke a lease, after its write has timed out.
+        has_expired = has_expired || (has_ended && system::MonotonicNow() >= began + lease.left);
+        return has_ended;
+      });
+      return held.empty();
+    });
+    if (has_expired) {
       cluster_.AddNote("the leases have expired");
       plan().holds_keep_alives = false;
       Wait(options_.settle);
+    } else {
+      run_.skipped = "the command went on before a lease expired; shorten the TTL";
+      cluster_.AddNote(run_.skipped);
     }
     cluster_.AddNote(fmt::format("write {} is served now", held_call().number));
     Release(Action::kServe);
@@ -301,7 +318,8 @@ class FaultRun {
     cluster_.AddNote("all watches break");
     plan().breaks_watches = true;
     Release(Action::kServe);
-    if (Wait(options_.settle / 2) && point_.fault == Fault::kCompact) {
+    Wait(options_.settle / 2);
+    if (point_.fault == Fault::kCompact) {
       Try([this] { return cluster_.Compact(); });
     }
     cluster_.AddNote("watches can start again");
@@ -310,9 +328,8 @@ class FaultRun {
   const RunOptions& options_;
   const CrashPoint& point_;
   const std::string folder_;
-  const std::string run_dir_ = folder_ + "/files";
   TestCluster cluster_;
-  std::map<api::LeaseId, std::uint32_t> setup_leases_;
+  std::vector<api::LeaseState> setup_leases_;
   std::optional<SupervisedCommand> process_;
   Micros deadline_ = 0;
   int exit_code_ = 0;  // Of the last process.
@@ -331,18 +348,18 @@ CrashRun RunWithFault(const RunOptions& options, const CrashPoint& point, bool o
 }
 
 Status SendMark(bool begins) {
-  const char* const run_dir = std::getenv(kRunDirVariable);
-  if (run_dir == nullptr || !IsPresent(run_dir)) {
+  const char* const folder = std::getenv(kMarksVariable);
+  if (folder == nullptr || !IsPresent(folder)) {
     return Status::Ok();
   }
-  const std::string mark = MarkFile(run_dir, begins);
+  const std::string mark = MarkFile(folder, begins);
   if (!OpenDevLog(mark).valid()) {
     return storage::SystemError("create", mark, errno);
   }
   for (const Micros until = system::MonotonicNow() + kMarkTimeout; IsPresent(mark);) {
     if (system::MonotonicNow() >= until) {
-      return Status::Unavailable("no crash test is running in " + text::Quote(run_dir, PATH_MAX) +
-                                 "; unset " + kRunDirVariable);
+      return Status::Unavailable("no crash test is running in " + text::Quote(folder, PATH_MAX) +
+                                 "; unset " + kMarksVariable);
     }
     ::usleep(kRunPollInterval);
   }

@@ -38,7 +38,7 @@ struct CrashRun {
   std::vector<LoggedCall> calls;
   bool is_reached = false;  ///< The fault was injected, at the call with the index `point`.
   std::uint64_t point = 0;
-  std::string skipped;      ///< Why the fault does not apply to this run; empty if it does.
+  std::string skipped;      ///< Why the fault did not apply, or had no effect; otherwise empty.
   bool only_cuts = false;   ///< Fault::kAfter has cut the connections, and not crashed the node.
   std::uint32_t marks = 0;  ///< The number of --begin and --end.
   bool are_marks_in_order = true;

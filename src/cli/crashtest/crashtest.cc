@@ -216,7 +216,7 @@ class Crashtest {
                    "$CAIRN_HTTP_URL";
     }
     return fmt::format(
-        "has no crash point: it makes no {}{}{}; choose other --faults",
+        "has no crash point: it makes no {}{}{}; check --faults, --prefix and the marks",
         RowOf(*faults_.begin()).needs,
         options_.run.prefix.empty() ? "" : " under the prefix " + text::Quote(options_.run.prefix),
         run.marks > 0 ? " between --begin and --end" : "");

@@ -41,25 +41,24 @@ CrashRun RunToPoint(const RunOptions& options, CrashPoint point, bool only_cuts,
   std::set<std::string> sequences;
   for (int tries = 1;; ++tries) {
     CrashRun run = RunWithFault(options, point, only_cuts, folder);
-    if (!point.has_first_run || run.code != Code::kOk || run.setup_exit_code != 0 ||
+    if (point.first_run == nullptr || run.code != Code::kOk || run.setup_exit_code != 0 ||
         run.calls.empty() || Judge(options, point.fault, run) != Verdict::kNotReached) {
       return run;
     }
     const bool has_failed = run.exit_code != 0 || run.check_exit_code != 0;
-    // The first run may have repeated the call more often, as after a conflict.
-    const bool has_similar_call = std::ranges::any_of(run.calls, [&](const LoggedCall& call) {
-      return call.kind == kind && api::IdentityOf(call.name) == point.identity;
-    });
     sequences.insert(SequenceOfCalls(run));
     if (has_failed || tries == kTriesToReachAPoint) {
-      // If all these runs are equal but lack a write of the first run, files have leaked between runs.
-      if (!has_failed &&
-          (kind != api::CallKind::kWrite || has_similar_call || sequences.size() > 1)) {
+      // If these runs are equal, and lack a write that no conflict explains, files have leaked between runs.
+      if (!has_failed && (kind != api::CallKind::kWrite || point.first_run->has_failed_write ||
+                          sequences.size() > 1)) {
         run.skipped = "the command makes this call only in some runs";
       }
       return run;
     }
-    if (!has_similar_call) {
+    if (std::ranges::any_of(run.calls, [&](const LoggedCall& call) {
+          return call.kind == kind && call.number == point.number &&
+                 !point.first_run->identities.contains(api::IdentityOf(call.name));
+        })) {
       point.identity.clear();  // Its key differs in each run, so only the number can name the call.
     }
   }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <utility>
 
@@ -134,6 +135,7 @@ void TestCluster::Log(api::CallRecord record) {
   if (record.id <= last_id_) {
     if (const auto open = open_calls_.extract(record.id)) {
       calls_[open.mapped()].outcome = std::move(record.outcome);
+      calls_[open.mapped()].has_failed = record.has_failed;
     }
     return;
   }
@@ -174,13 +176,12 @@ Status TestCluster::CutClients() {
   return client::Command(*client_, kTestNode, cut).status();
 }
 
-Result<std::map<api::LeaseId, std::uint32_t>> TestCluster::Leases() {
+Result<std::vector<api::LeaseState>> TestCluster::Leases() {
   const client::OperationResult listed = client_->AskLease({});
-  std::map<api::LeaseId, std::uint32_t> leases;
-  for (const api::LeaseState& lease : api::DecodeLeases(listed.value)) {
-    leases[lease.id] = lease.seconds;
+  if (!listed.ok()) {
+    return StatusOfAction(listed);
   }
-  return listed.ok() ? Result<decltype(leases)>(leases) : StatusOfAction(listed);
+  return api::DecodeLeases(listed.value);
 }
 
 Status TestCluster::Revoke(api::LeaseId lease) {
@@ -190,18 +191,22 @@ Status TestCluster::Revoke(api::LeaseId lease) {
 }
 
 Status TestCluster::Compact() {
-  // A watch can still resume at the compacted revision, so the store must advance by two. No read sees the key.
+  // A watch of etcd's API can still resume at the compacted revision, so the store must advance by two. No read
+  // sees the key. Native watches would see it, because they survive a compaction.
+  const bool has_etcd_watch = std::ranges::any_of(calls_, [](const LoggedCall& call) {
+    return call.kind == api::CallKind::kWatch && !call.is_native;
+  });
   const std::string key = "cairn-crashtest";
   const std::string advance =
       api::EncodeTransaction({.then = {api::TxnPut{.key = key}, api::TxnDelete{.keys = {key}}}});
-  client::OperationResult result;
-  for (int i = 0; i < 2 && result.ok(); ++i) {
+  client::OperationResult result = client_->ReadRevision(key);
+  for (int i = 0; i < 2 && has_etcd_watch && result.ok(); ++i) {
     result = client_->Do({Op::kTxn, {}, advance});
   }
   const Revision revision = result.revision;
   result = result.ok() ? client_->Do({Op::kCompact, {}, api::EncodeCompaction(revision)}) : result;
-  AddNote(fmt::format("the test advances the store to revision {}, and compacts all history",
-                      revision));
+  AddNote(fmt::format("the test {}compacts the history to revision {}",
+                      has_etcd_watch ? "adds two revisions, and " : "", revision));
   // The command itself may have compacted further.
   return result.code == Code::kCompacted ? Status::Ok() : StatusOfAction(result);
 }

@@ -32,8 +32,7 @@ class TestCluster {
   /// Kills the node, restarts it without any interception, and waits until it serves.
   Status Crash();
   Status CutClients();
-  /// Returns the TTL of each lease in seconds.
-  [[nodiscard]] Result<std::map<api::LeaseId, std::uint32_t>> Leases();
+  [[nodiscard]] Result<std::vector<api::LeaseState>> Leases();
   Status Revoke(api::LeaseId lease);
   /// Compacts the history so that no watch can resume from any present revision.
   Status Compact();

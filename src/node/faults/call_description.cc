@@ -32,10 +32,10 @@ api::CallRecord DescribeTransaction(const std::string& encoded, bool is_read,
   api::CallRecord record{.kind = is_read ? CallKind::kRead : CallKind::kWrite};
   record.touches_prefix = std::ranges::any_of(
       transaction->compares, [&](const api::Compare& each) { return Touches(each.keys, prefix); });
-  const auto note = [&](const char* verb, const api::KeySpan& keys, const std::string& detail) {
+  const auto note = [&](const char* action, const api::KeySpan& keys, const std::string& detail) {
     record.touches_prefix = record.touches_prefix || Touches(keys, prefix);
-    if (record.name.empty() && verb != nullptr) {
-      record.name = verb + text::Quote(keys.from);
+    if (record.name.empty() && action != nullptr) {
+      record.name = action + text::Quote(keys.from);
       record.detail = detail;
     }
   };
@@ -43,7 +43,7 @@ api::CallRecord DescribeTransaction(const std::string& encoded, bool is_read,
     if (const auto* put = std::get_if<api::TxnPut>(&operation)) {
       note("put ", {put->key}, " = " + ValueText(put->value));
     } else if (const auto* del = std::get_if<api::TxnDelete>(&operation)) {
-      note("del ", del->keys, "");
+      note("del ", del->keys, del->keys.to ? ", a range" : "");
     } else if (const auto* get = std::get_if<api::TxnGet>(&operation)) {
       note(is_read ? "get " : nullptr, get->keys, "");
     }
@@ -76,9 +76,9 @@ api::CallRecord DescribeRange(const api::RangeCall& range, bool is_native,
   }
   const bool is_revision_call = range.count_only && !range.to.empty() && range.from == range.to;
   const api::KeySpan keys{range.from, is_revision_call ? std::nullopt : std::optional(range.to)};
-  const auto record = [&](CallKind kind, const char* verb, std::string detail) {
+  const auto record = [&](CallKind kind, const char* action, std::string detail) {
     return api::CallRecord{.kind = kind,
-                           .name = verb + text::Quote(range.from),
+                           .name = action + text::Quote(range.from),
                            .detail = std::move(detail),
                            .touches_prefix = Touches(keys, prefix)};
   };
@@ -97,6 +97,9 @@ api::CallRecord DescribeRange(const api::RangeCall& range, bool is_native,
   }
   if (range.view == api::View::kAt && range.goes_on) {
     return {};
+  }
+  if (range.view == api::View::kVersions) {
+    return record(CallKind::kRead, "history ", "");
   }
   const bool is_present = range.view == api::View::kPresent;
   api::CallRecord read =

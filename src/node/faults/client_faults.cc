@@ -175,6 +175,7 @@ void ClientFaults::Record(const door::InboundCall& call) {
   recorded.is_retransmission = record.request != 0 && !requests_.insert(record.request).second;
   if (record.kind != CallKind::kNote && !recorded.is_retransmission) {
     record.id = ++last_id_;
+    record.is_native = call.address.port == kNativePort;
     record.revision = machine_->revision();
     record.may_be_stale =
         record.may_be_stale && record.revision > std::max<Revision>(machine_->compacted(), 1);
@@ -285,6 +286,8 @@ void ClientFaults::Reply(const door::ReturnAddress& to, const api::ReplyBody& bo
   }
   api::CallRecord& record = entry.mapped().record;
   record.outcome = record.outcome.empty() ? DescribeReply(record.kind, body) : record.outcome;
+  const auto* const answer = std::get_if<api::Answer>(&body);
+  record.has_failed = answer != nullptr && answer->code != Code::kOk;
   if (record.is_breakpoint && plan_.action == Action::kHoldReply) {
     held_reply_.emplace(to, body);
   } else if (entry.mapped().needs_answer && part != nullptr) {

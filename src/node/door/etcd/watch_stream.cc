@@ -138,12 +138,14 @@ bool WatchStream::MayServeNext() {
 }
 
 void WatchStream::Serve(const Incoming& incoming) {
-  announcement_.reset();
+  // A crash test has logged the revision of the announcement as the watch's start.
+  const auto announced = std::move(announcement_);
   etcdserverpb::WatchRequest request;
   if (const Refusal refusal = channel_->Parse(incoming, &request); !refusal.ok()) {
     End(refusal);
   } else if (request.has_create_request()) {
-    Create(request.mutable_create_request());
+    Create(request.mutable_create_request(),
+           announced != nullptr ? announced->call.part().revision : StoreRevision());
   } else if (request.has_progress_request()) {
     yields_ = true;  // A barrier takes a look at every watch.
     asked_again_ = barrier_.has_value();
@@ -157,11 +159,10 @@ void WatchStream::Serve(const Incoming& incoming) {
   }
 }
 
-void WatchStream::Create(etcdserverpb::WatchCreateRequest* request) {
+void WatchStream::Create(etcdserverpb::WatchCreateRequest* request, Revision now) {
   if (channel_->context().needs_leader && watches_.empty() && port_->IsLeaderless()) {
     return End(NoLeaderRefusal());
   }
-  const Revision now = StoreRevision();
   if (request->watch_id() == 0) {
     while (watches_.contains(next_id_)) {
       ++next_id_;

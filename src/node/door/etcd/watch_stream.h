@@ -67,7 +67,7 @@ class WatchStream final : public Receiver, public std::enable_shared_from_this<W
   /// Returns false while a crash test delays the watch that the next request creates.
   [[nodiscard]] bool MayServeNext();
   void Serve(const Incoming& incoming);
-  void Create(etcdserverpb::WatchCreateRequest* request);
+  void Create(etcdserverpb::WatchCreateRequest* request, Revision now);
   /// Removes the watch, and sends its last message.
   void Remove(Watch* watch, Revision revision, Response* message);
 
