@@ -86,7 +86,7 @@ HeadMemory::Lock::Lock(const HeadMemory& memory, const std::string& cluster_key)
     return;
   }
   const std::string folder = memory.FolderOf(cluster_key);
-  system::CreateDirectoriesForOwner(folder);
+  (void)system::CreateDirectoriesForOwner(folder);
   file_ = ::open((folder + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   system::GiveToFolderOwner(folder + "/lock");
   while (file_ >= 0 && ::flock(file_, LOCK_EX) != 0 && errno == EINTR) {

@@ -85,7 +85,7 @@ std::string LinkToDev(const std::string& folder) {
     }
   }
   const std::string link = directory + "/" + std::to_string(system::RandomBits());
-  system::CreateDirectoriesForOwner(directory);
+  (void)system::CreateDirectoriesForOwner(directory);
   fs::create_directory_symlink(folder, link, error);
   return error ? "" : link;
 }
