@@ -60,4 +60,6 @@ class Compactions(Writes, ProcessTest):
         cluster.leader()
         self.assertEqual(self.ok("get", "q/", "--prefix")["key"], "q/last")
         wait_until("the state is compacted", lambda: space_of(state) < before - 500_000)
-        self.assertNotIn("at least 0 keys", cluster[1].says(r"recovery 2/4: .*\n")[0])
+        # A start that has no time to count all keys reports no count.
+        self.assertRegex(cluster[1].says(r"recovery 2/4: .*\n")[0],
+                         r"(slot \d+|empty state|which gives 1 key)\n")

@@ -8,6 +8,7 @@
 #include <span>
 
 #include "base/system/log_context.h"
+#include "base/text/plural.h"
 #include "base/text/text.h"
 
 namespace cairn::node {
@@ -46,9 +47,6 @@ std::string HeldText(const DurableState& durable) {
 
 std::string ReplayedText(const DurableState& durable) {
   const StartRecord& start = durable.start;
-  const std::string keys =
-      fmt::format(", which gives {}{} key{}", start.counted_all_keys ? "" : "at least ",
-                  text::CountText(start.keys), start.keys == 1 ? "" : "s");
   return fmt::format(
       "{}replayed {} onto {}{}",
       start.repaired_by.empty()
@@ -58,7 +56,7 @@ std::string ReplayedText(const DurableState& durable) {
       start.saved_state == 0    ? "an empty state"
       : start.loaded_checkpoint ? fmt::format("the checkpoint of slot {}", start.saved_state)
                                 : fmt::format("the state saved at slot {}", start.saved_state),
-      start.counted_all_keys || start.keys > 0 ? keys : "");
+      start.counted_all_keys ? ", which gives " + text::Plural(start.keys, "key") : "");
 }
 
 /// Returns the blocks that the message offers for the end of the receiver's log.
