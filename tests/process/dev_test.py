@@ -204,6 +204,7 @@ class DevByCommand(ProcessTest):
         log = self.cairn("dev", "logs", "2").text
         self.assertIn("node 2 was ended by SIGKILL", log)
         self.assertNotIn("node 1 info", log)
+        self.assertIn("there is no node 9", self.cairn("dev", "logs", "9", code=2).err)
 
     def test_it_starts_again_after_a_kill_and_anew_after_its_folder_is_deleted(self):
         def has_ended(pid):

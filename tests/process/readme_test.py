@@ -269,6 +269,17 @@ class ExercisesAlone(ProcessTest):
             cluster.config.write_bytes(with_free_ports)
             cluster.form()
             self.assertIn(f"exit {code}", self.type('cairn get color; echo "exit $?"'))
+            self.assertEqual(self.type("cairn status").count("another cluster"), int(code == 6))
+
+    def test_clients_accept_a_new_cluster_after_the_fresh_start_of_the_readme(self):
+        readme = (SESSION.parents[2] / "README.md").read_text("utf-8")
+        self.assertIn("`rm -r data/node* && build/cairn dev data`", readme)
+        self.cluster = cluster = self.make_cluster(3).form()
+        self.assertIn("decided", self.type("cairn put color green"))
+        cluster.kill()
+        self.type("rm -r ./node* && cairn dev . --background && cairn dev . stop")
+        cluster.start()
+        self.assertIn("exit 3", self.type('cairn get color; echo "exit $?"'))
 
 
 def words_alone(text):

@@ -8,6 +8,7 @@
 #include <limits>
 #include <memory>
 #include <ostream>
+#include <set>
 #include <string>
 #include <system_error>
 #include <vector>
@@ -85,6 +86,17 @@ Result<std::string> FindDevLog(const DevOrderWords& words, const std::string& di
                              "; `cairn dev DIR logs` names another folder");
 }
 
+/// Returns Usage for a node that neither the log nor the cluster file beside it knows.
+Status CheckLoggedNodes(const std::set<NodeId>& without_lines, const std::filesystem::path& log) {
+  const Result<config::Cluster> file = config::LoadCluster(log.parent_path() / "cluster.toml");
+  for (const NodeId node : without_lines) {
+    if (file.ok() && file->Find(node) == nullptr) {
+      return Status::Usage("there is no node " + std::to_string(node) + " in " + file->path);
+    }
+  }
+  return Status::Ok();
+}
+
 int PrintDevLog(const DevOrderWords& words, const std::string& directory, const Streams& streams) {
   const Result<std::string> path = FindDevLog(words, directory);
   if (!path.ok()) {
@@ -96,14 +108,17 @@ int PrintDevLog(const DevOrderWords& words, const std::string& directory, const 
         streams, words.json, "dev logs",
         Status::NotFound("can't read " + path.value() + ": " + storage::ErrnoText(errno)));
   }
+  std::set<NodeId> without_lines(words.nodes.begin(), words.nodes.end());
   for (std::string line; std::getline(log, line);) {
     const NodeId node = NodeOfLogLine(line);
+    without_lines.erase(node);
     if (words.nodes.empty() || std::ranges::count(words.nodes, node) > 0) {
       const text::Json id = node == 0 ? text::Json() : text::Json(node);
       *streams.out << (words.json ? text::Dump({{"node", id}, {"line", line}}) : line) << "\n";
     }
   }
-  return Written(streams, Code::kOk);
+  const Status known = CheckLoggedNodes(without_lines, path.value());
+  return known.ok() ? Written(streams, Code::kOk) : Refuse(streams, words.json, "dev logs", known);
 }
 
 Result<std::string> OrderDevNodes(const std::string& verb, const DevOrderWords& words,

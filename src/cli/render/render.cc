@@ -262,6 +262,10 @@ std::string StatusText(const std::vector<client::NodeReport>& reports, const Sum
                                  "sessions", "longest turn", "links"}};
   for (const client::NodeReport& report : reports) {
     rows.push_back(NodeRow(report, summary.roll.table));
+    const auto first = std::ranges::find(reports, report.reason, &client::NodeReport::reason);
+    if (report.refused == Code::kIntegrity && first->node != report.node) {
+      rows.back().back() = "the same error as node " + std::to_string(first->node);
+    }
   }
   std::string text = TableText(rows) + summary.words + "\n" + ChangeLine(summary.roll) +
                      NonMemberLines(others, summary.roll.table);

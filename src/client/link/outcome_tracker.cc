@@ -30,17 +30,15 @@ Status CheckNode(const config::NodeAddress& asked, NodeId answers) {
                              " and " + id + " in the cluster file with those of the nodes");
 }
 
-Status OfAnotherCluster(const config::NodeAddress& asked, const Hash& formed, const Hash& known,
-                        const std::string& kept_at) {
-  return Status::Integrity(
-      config::NodeText(asked) +
-      " belongs to another cluster than the one that this cluster file reached before: its block 1 "
-      "is " +
-      formed.Hex().substr(0, kShortHash) + ", and " + known.Hex().substr(0, kShortHash) +
-      " was expected; compare the addresses in the cluster file with those of the nodes" +
-      (kept_at.empty() ? ""
-                       : ", or, if the cluster was recreated, remove " + kept_at +
-                             system::AdviceIfRootOwns(kept_at)));
+/// The message names no node, so that the equal refusals of several nodes are printed once.
+Status OfAnotherCluster(const Hash& formed, const Hash& known, const std::string& kept_at) {
+  return Status::Integrity("the reply belongs to another cluster than before (block 1 is " +
+                           formed.Hex().substr(0, kShortHash) + ", not " +
+                           known.Hex().substr(0, kShortHash) +
+                           "); check the addresses in the cluster file" +
+                           (kept_at.empty() ? ""
+                                            : ", or, if the cluster was recreated, remove " +
+                                                  kept_at + system::AdviceIfRootOwns(kept_at)));
 }
 
 }  // namespace
@@ -51,12 +49,12 @@ Status CheckSender(const config::NodeAddress& asked, const ClusterView& view,
     return CheckNode(asked, reply.node);
   }
   if (view.formed && reply.formed && *view.formed != *reply.formed) {
-    return OfAnotherCluster(asked, *reply.formed, *view.formed, view.kept_at);
+    return OfAnotherCluster(*reply.formed, *view.formed, view.kept_at);
   }
   if (const std::optional<EarlierCluster>& earlier = view.earlier;
       !view.formed && earlier && reply.formed && *reply.formed != earlier->formed &&
       reply.genesis != earlier->new_genesis) {
-    return OfAnotherCluster(asked, *reply.formed, earlier->formed, earlier->kept_at);
+    return OfAnotherCluster(*reply.formed, earlier->formed, earlier->kept_at);
   }
   const auto* answer = std::get_if<api::Answer>(&reply.body);
   if (reply.id == 0 && answer != nullptr && !answer->message.empty()) {

@@ -228,12 +228,10 @@ TEST_F(ExchangeTest, RefusesAClusterThatIsNotTheOneThatTheFileHasLedTo) {
   Client client(fake_.cluster, Preferring(1), environment);
   const OperationResult result = client.Put("k", "v");
   EXPECT_EQ(ExitCode(result.code), 6);
-  EXPECT_EQ(
-      result.message,
-      "node 1 (127.0.0.1:5001) belongs to another cluster than the one that this cluster file "
-      "reached before: its block 1 is bb0000000000, and aa0000000000 was expected; compare the "
-      "addresses in the cluster file with those of the nodes, or, if the cluster was "
-      "recreated, remove /state/cairn/clusters/x");
+  EXPECT_EQ(result.message,
+            "the reply belongs to another cluster than before (block 1 is bb0000000000, not "
+            "aa0000000000); check the addresses in the cluster file, or, if the cluster was "
+            "recreated, remove /state/cairn/clusters/x");
   EXPECT_TRUE(fake_.order.empty());
   EXPECT_EQ(client.GetStale(2, "k").code, Code::kIntegrity);
 }
