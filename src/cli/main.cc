@@ -143,6 +143,8 @@ void AddServer(CLI::App* app, cairn::cli::ServerCommand* command, int* exit_code
       ->check(CLI::IsMember({"trace", "info", "warning", "error"}))
       ->capture_default_str()
       ->envname("CAIRN_LOG_LEVEL");
+  server->add_flag("--verbose", command->log.verbose,
+                   "Show the whole log at a terminal; a file or a pipe always gets all lines");
   server->callback([=] {
     KeepMemoryForTheNextBlock();
     cairn::start::PrepareBackgroundWork();

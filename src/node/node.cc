@@ -61,9 +61,6 @@ Result<std::unique_ptr<Node>> Node::Open(const config::Cluster& cluster, NodeId 
     peers.value()->SetFormed(known);
     door.value()->SetFormed(known);
   }
-  if (const std::string words = WordsOfALostMember(*memory); !words.empty()) {
-    spdlog::error(words);
-  }
   const auto metrics = std::make_shared<Metrics>(memory->directory.path());
   const auto of_etcd = MakeEtcdMetrics(metrics, memory->directory.identity().cluster);
   const auto certificates = std::make_shared<CertificateWatch>(*cluster.Find(self));
@@ -444,16 +441,15 @@ void Node::SayWhatChanged() {
   member_news_.Look(replica_.members());
   api::ReplicaStatus status = replica_.Report();
   changed_(status);
+  const bool is_recovering = recovery_.is_running();
   recovery_.Poll(status, replica_now_);
-  if (situation_news_.Look(status, replica_now_)) {
-    const system::LogPeer about{status.situation_peer};
-    spdlog::info(status.words);
-  }
+  situation_news_.Log(status, is_recovering, replica_now_);
   news_.Look({.status = status,
               .leadership = replica_.leadership(),
               .fetched = replica_.transfer().learner().fetched(),
               .who = machine().incarnations(),
-              .confirmed = replica_.ConfirmedVoters()},
+              .confirmed = replica_.ConfirmedVoters(),
+              .is_recovering = is_recovering},
              replica_now_);
   if (const auto complaint = clock_.Complaint(status.ahead, status.skew, last_turn_)) {
     spdlog::warn(*complaint);

@@ -51,6 +51,8 @@ class Node {
   [[nodiscard]] const std::optional<std::string>& must_restart() const {
     return memory_watch_.must_restart();
   }
+  /// Returns true if an injected fault has wiped the data directory.
+  [[nodiscard]] bool is_wiped() const { return driver_.stops().wipe(); }
   /// Why the replica has stopped, if it has.
   [[nodiscard]] const auto& exit_reason() const { return replica_.exit_reason(); }
   /// Whether the reason for that is a new base, and no damage.

@@ -94,10 +94,10 @@ class RestartLines(ProcessTest):
         self.assertRegex(four_lines(node)[2],
                          rf"missed \d+ decisions? \(slots? {tip + 1}\b.*, sent by .* was replaced")
 
-    def test_the_lines_are_bold_at_a_terminal_and_details_are_dim(self):
+    def test_the_lines_are_bold_at_a_terminal_and_details_need_verbose(self):
         cluster = self.make_cluster(1).form()
         cluster.kill()
-        for options, is_styled in (("", True), ("--log json", False)):
+        for options, is_styled in (("", True), ("--verbose", True), ("--log json", False)):
             console = Console(
                 f"'{PROGRAM}' server 1 --config {cluster.config}"
                 f" --data {cluster[1].data} {options}",
@@ -107,20 +107,44 @@ class RestartLines(ProcessTest):
             finally:
                 console.close()
             self.assertEqual(console.received.count(b"[1mrecovery "), 4 * is_styled)
-            self.assertEqual(b"[2mlistens on" in console.received, is_styled)
+            self.assertEqual(b"[2mlistens on" in console.received, options == "--verbose")
+            self.assertEqual(b"listens on" in console.received, options != "")
+            self.assertEqual(b"--verbose shows the whole log" in console.received, options == "")
+
+    def test_a_lasting_lack_of_a_majority_appears_once_at_a_terminal_and_once_in_a_file(self):
+        cluster = self.make_cluster(5).form()
+        cluster.settle()
+        cluster.stop()
+        cluster.start(2)
+        console = Console(f"'{PROGRAM}' server 1 --config {cluster.config}"
+                          f" --data {cluster[1].data}", env=clean_environment(TERM="xterm"))
+        self.addCleanup(console.close)
+        lack = "no majority: only 2 of 5 nodes are reachable, and 3 are needed"
+        console.wait("the situation", lambda screen: lack in screen)
+        self.assertNotIn(b"\x1b[2m", console.received)
+        cluster[2].says(lack)
+        cluster[2].says("node 3 is silent")  # This takes longer than a summary would.
+        situations = re.findall(r"no majority: .*", cluster[2].log().split("recovery 2/4")[-1])
+        self.assertEqual([a for a, b in zip(situations, situations[1:]) if a == b], [])
 
     def test_cairn_dev_shows_the_same_emphasis_and_keeps_it_out_of_its_log(self):
         cluster = self.make_cluster(1).form()
         cluster.kill()
         ports = Ports(1)
         self.addCleanup(ports.release)
-        console = Console(f"'{PROGRAM}' dev {cluster.directory} --port {ports[0]}",
-                          env=clean_environment(TERM="xterm"))
-        self.addCleanup(console.close)
-        console.wait("the last line", lambda screen: "recovery 4/4" in screen)
-        self.assertEqual(len(re.findall(rb"\[1m\S+ node 1 info recovery ", console.received)), 4)
+        for option in ("", "--verbose"):
+            console = Console(f"'{PROGRAM}' dev {cluster.directory} --port {ports[0]} {option}",
+                              env=clean_environment(TERM="xterm"))
+            self.addCleanup(console.close)
+            console.wait("the last line", lambda screen: "recovery 4/4" in screen)
+            console.process.terminate()
+            self.assertEqual(console.exit_code(), 0)
+            self.assertEqual(len(re.findall(rb"\[1m\S+ node 1 info recovery ", console.received)), 4)
+            self.assertEqual(b"listens on" in console.received, bool(option))
         self.assertRegex(console.received, rb"\[2m\S+ node 1 info listens on")
-        self.assertNotIn(b"\x1b", (cluster.directory / "dev.log").read_bytes())
+        log = (cluster.directory / "dev.log").read_bytes()
+        self.assertEqual(log.count(b"listens on"), 2)
+        self.assertNotIn(b"\x1b", log)
 
 
 class TrueReports(ProcessTest):
@@ -152,6 +176,8 @@ class TrueReports(ProcessTest):
         self.assertEqual(cluster.cairn("fault", "wipe", "1").code, 0)
         after = node.says(r"(?s)told to wipe.*this node is readmitted.*votes again")[0]
         self.assertEqual(len(set(re.findall(r"incarnation ([0-9a-f]{16})", after))), 1, after)
+        self.assertIn(" info starts empty after the wipe", after)
+        self.assertNotIn(" error ", after)
 
     def damaged_cluster(self):
         """Returns a cluster in which only node 1 runs, and waits for one lost block."""

@@ -203,7 +203,7 @@ class ServerTerminal(ProcessTest):
 
     def test_a_suspended_node_keeps_the_shells_output_and_can_be_killed(self):
         cluster = self.make_cluster(1)
-        job = f"setpriv --pdeathsig KILL {SERVER}"
+        job = f"setpriv --pdeathsig KILL {SERVER} --verbose"
         # SIGUSR1 makes the node log a line as soon as it continues.
         rounds = 20
         script = (f"set -m; {job}; {'echo suspended; kill -USR1 %1; fg; ' * rounds} echo suspended; kill %1;"

@@ -128,7 +128,7 @@ class Tour(unittest.TestCase):
             terminal = self.open(200, 50)
             terminal.press()
             terminal.shows(0, "1 of 7")
-            terminal.shows(2, "listens on")
+            terminal.shows(2, "data in")
             end(terminal)
             terminal.ended()
             wait_until("no process is left", lambda: not [x for x in terminal.left() if x.isdigit()])

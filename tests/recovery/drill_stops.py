@@ -112,7 +112,7 @@ def forgotten(stage):
     stage.kill(leader)
     _cut(stage, keeper, [amnesiac])
     stage.cairn("fault", "wipe", amnesiac)
-    stage.cluster[amnesiac].says("has no chain any more")
+    stage.cluster[amnesiac].says("starts empty after the wipe")
     _cut(stage, amnesiac, late, "fixLink")
     stage.step(
         f"Nodes {amnesiac}, {late[0]} and {late[1]} hear each other: three of five, a majority. None"

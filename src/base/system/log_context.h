@@ -32,8 +32,12 @@ class LogPeer {
   std::uint32_t outer_;
 };
 
-/// The lines that explain a restart are bold, and those with ports, hashes and limits are dim.
-enum class Emphasis : std::uint8_t { kNone, kBold, kDim };
+enum class Emphasis : std::uint8_t {
+  kNone,
+  kBold,  ///< The line explains a restart.
+  kDim,  ///< The line has details, such as ports or hashes. A terminal shows it only with --verbose.
+  kSummary,  ///< The line replaces dim lines, and appears only where those are hidden.
+};
 
 /// While this object lives, the lines of level info that its thread logs have this emphasis.
 class LogEmphasis {

@@ -39,31 +39,37 @@ namespace {
 class Screen {
  public:
   /// `log` gets a copy of the nodes' lines, if it is valid.
-  Screen(const std::vector<std::string>& commands, storage::FileDescriptor log)
+  Screen(const std::vector<std::string>& commands, storage::FileDescriptor log, bool verbose)
       : editor_("cairn> ", commands),
         log_(std::move(log)),
-        coloured_(::isatty(STDOUT_FILENO) == 1) {}
+        coloured_(::isatty(STDOUT_FILENO) == 1),
+        is_brief_(coloured_ && !verbose) {}
 
   void Print(const std::string& text) {
     editor_.Beside([&] { std::cout << text << std::flush; });
   }
   void PrintLine(NodeId node, std::string line) {
-    const std::string_view emphasis = TakeEmphasis(&line);
+    const system::Emphasis emphasis = TakeEmphasis(&line);
     // The log names its node; what its console prints does not.
     const std::string name = "node " + std::to_string(node);
     const std::string words = NodeOfLogLine(line) == node ? line : name + " " + line;
-    if (const std::string copy = words + "\n"; log_.valid()) {
+    if (const std::string copy = words + "\n";
+        log_.valid() && IsShown(emphasis, /*is_brief=*/false)) {
       [[maybe_unused]] const ssize_t written = ::write(log_.get(), copy.data(), copy.size());
     }
-    const std::string style = std::string(ColourOf(node)).append(emphasis);
-    Print(coloured_ ? style + words + std::string(kNoColour) + "\n" : words + "\n");
+    if (IsShown(emphasis, is_brief_)) {
+      const std::string style = std::string(ColourOf(node)).append(EscapeOf(emphasis));
+      Print(coloured_ ? style + words + std::string(kNoColour) + "\n" : words + "\n");
+    }
   }
+  [[nodiscard]] bool is_brief() const { return is_brief_; }
   terminal::LineEditor& editor() { return editor_; }
 
  private:
   terminal::LineEditor editor_;
   storage::FileDescriptor log_;
   bool coloured_;
+  bool is_brief_;
 };
 
 /// The client's console. It begins anew when the cluster file has changed, because none of the nodes that it
@@ -292,7 +298,8 @@ Status ServeDev(const DevCommand& command, DevSite* site, const DevOwner* owner,
   const sigset_t signals = TakeEndSignals();  // before any thread starts
   // In the background, standard output already goes to the log.
   Screen screen(Shell::CommandNames(),
-                site->background ? storage::FileDescriptor() : OpenDevLog(site->log()));
+                site->background ? storage::FileDescriptor() : OpenDevLog(site->log()),
+                command.verbose);
   DevConsole console(site->cluster.path, &screen);
   if (Status opened = console.Open(); !opened.ok()) {
     return opened;
@@ -322,6 +329,9 @@ Status ServeDev(const DevCommand& command, DevSite* site, const DevOwner* owner,
   EndAtSignal(signals, site, owner, stop);
   DevPage page(site, [cluster](const std::string& line) { return DevOrderIn(line, cluster); }, say);
   screen.Print(DevSiteText(*site) + (obeys.ok() ? "" : obeys.message() + "\n"));
+  if (screen.is_brief()) {
+    say("The whole log is in " + site->log() + ", and --verbose shows it here.");
+  }
   for (const config::NodeAddress& node : site->cluster.nodes) {
     (void)nodes.Start(node.id);
   }

@@ -192,6 +192,7 @@ void AddDev(CLI::App* app, int* exit_code, const Streams& streams) {
   dev->add_flag(
       "--free-ports", command->free_ports,
       "give a new cluster and the page free ports, even if the default ones are not in use");
+  dev->add_flag("--verbose", command->verbose, "show the whole log of the nodes at a terminal");
   CLI::Option* background =
       dev->add_flag("--background", command->background,
                     "return once the cluster serves, and leave it running; implies --free-ports");

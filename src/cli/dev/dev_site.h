@@ -27,6 +27,7 @@ struct DevCommand {
   Micros timeout = 60 * kSecond;  ///< Of a start in the background.
   int owner = 0;                  ///< The cluster stops when this process ends; 0: none.
   bool json = false;
+  bool verbose = false;  ///< A terminal shows the whole log.
 };
 
 struct DevSite {

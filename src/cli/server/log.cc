@@ -18,7 +18,6 @@
 #include <mutex>
 #include <utility>
 
-#include "base/system/log_context.h"
 #include "cli/render/colours.h"
 #include "cli/server/json_log.h"
 #include "cli/server/patient_writer.h"
@@ -28,8 +27,6 @@ namespace {
 
 using system::Emphasis;
 
-constexpr std::string_view kBold = "\033[1m";
-constexpr std::string_view kDim = "\033[2m";
 constexpr std::size_t kTimeBytes = std::string_view("2024-05-01T12:00:00.000Z ").size();
 constexpr const char* kPattern = "%Y-%m-%dT%H:%M:%S.%eZ %n %^%l%$ %v";
 
@@ -65,7 +62,9 @@ class Sink : public StandardError {
  public:
   Sink(NodeId id, const LogStyle& style)
       : StandardError(spdlog::color_mode::automatic),
-        emphasizes_(!style.json && (style.always_emphasizes || should_color())) {
+        emphasizes_(!style.json && (style.always_emphasizes || should_color())),
+        filters_(!style.always_emphasizes),
+        is_brief_(!style.json && !style.verbose && ::isatty(STDERR_FILENO) == 1) {
     set_color(spdlog::level::trace, ColourOf(id));
     struct stat file{};
     if (::fstat(STDERR_FILENO, &file) != 0 || !S_ISREG(file.st_mode)) {
@@ -77,11 +76,14 @@ class Sink : public StandardError {
     // Another thread may format the line, so the nodes travel in a field that cairn does not use otherwise.
     spdlog::details::log_msg message = logged;
     message.source.line = static_cast<int>(system::LogPeer::current());
-    if (message.level != spdlog::level::trace) {
+    const Emphasis emphasis =
+        message.level == spdlog::level::info ? system::LogEmphasis::current() : Emphasis::kNone;
+    if (message.level != spdlog::level::trace && IsShown(emphasis, /*is_brief=*/false)) {
       Remember(message);
     }
-    const bool is_styled = emphasizes_ && message.level == spdlog::level::info;
-    const Emphasis emphasis = is_styled ? system::LogEmphasis::current() : Emphasis::kNone;
+    if (filters_ && !IsShown(emphasis, is_brief_)) {
+      return;
+    }
     if (patient_ == nullptr) {
       Write(message, emphasis);
       return;
@@ -102,9 +104,7 @@ class Sink : public StandardError {
   void Write(const spdlog::details::log_msg& message, Emphasis emphasis) {
     spdlog::details::log_msg shown = message;
     const std::string_view text(message.payload.data(), message.payload.size());
-    std::string styled(emphasis == Emphasis::kBold  ? kBold
-                       : emphasis == Emphasis::kDim ? kDim
-                                                    : "");
+    std::string styled(emphasizes_ ? EscapeOf(emphasis) : "");
     if (!styled.empty()) {
       shown.payload = styled.append(text).append(kNoColour);
     }
@@ -121,6 +121,8 @@ class Sink : public StandardError {
   }
 
   const bool emphasizes_;
+  const bool filters_;  // false: the reader of the log chooses the lines
+  const bool is_brief_;
   PatientWriter* patient_ = nullptr;  // null: the log is a file, which never blocks
 };
 
@@ -165,15 +167,27 @@ void BeginLog(NodeId id, const LogStyle& style) {
   spdlog::set_default_logger(std::move(logger));
 }
 
-std::string_view TakeEmphasis(std::string* line) {
-  for (const std::string_view escape : {kBold, kDim}) {
+std::string_view EscapeOf(Emphasis emphasis) {
+  return emphasis == Emphasis::kBold      ? "\033[1m"
+         : emphasis == Emphasis::kDim     ? "\033[2m"
+         : emphasis == Emphasis::kSummary ? "\033[22m"  // normal intensity
+                                          : "";
+}
+
+bool IsShown(Emphasis emphasis, bool is_brief) {
+  return emphasis != (is_brief ? Emphasis::kDim : Emphasis::kSummary);
+}
+
+Emphasis TakeEmphasis(std::string* line) {
+  for (const Emphasis emphasis : {Emphasis::kBold, Emphasis::kDim, Emphasis::kSummary}) {
+    const std::string_view escape = EscapeOf(emphasis);
     if (const std::size_t at = line->find(escape);
         at != std::string::npos && line->ends_with(kNoColour)) {
       line->erase(line->size() - kNoColour.size()).erase(at, escape.size());
-      return escape;
+      return emphasis;
     }
   }
-  return "";
+  return Emphasis::kNone;
 }
 
 NodeId NodeOfLogLine(std::string_view line) {

@@ -11,6 +11,7 @@
 #include "api/status_report.h"
 #include "api/trace.h"
 #include "base/common/types.h"
+#include "base/system/log_context.h"
 #include "cli/terminal/line_editor.h"
 #include "node/door/http/node_facts.h"
 
@@ -22,14 +23,19 @@ struct LogStyle {
   /// (base/system/log_context.h).
   bool json = false;
   std::string level = "trace";  ///< "trace", "info", "warning" or "error": this and all above.
-  /// Writes bold and dim lines also if the log is no terminal. The reader then calls TakeEmphasis.
+  bool verbose = false;         ///< A terminal shows the dim lines, too.
+  /// Writes all lines with their emphasis, also if the log is no terminal. The reader then calls TakeEmphasis.
   bool always_emphasizes = false;
 };
 
 /// From now on spdlog's default logger writes the log of this node.
 void BeginLog(NodeId id, const LogStyle& style = {});
-/// Removes the escape sequences of a bold or dim line, and returns the sequence that begins that style.
-std::string_view TakeEmphasis(std::string* line);
+/// Removes the escape sequences of a line's emphasis, and returns that emphasis.
+system::Emphasis TakeEmphasis(std::string* line);
+/// Returns the escape sequence that begins the emphasis; empty for kNone.
+[[nodiscard]] std::string_view EscapeOf(system::Emphasis emphasis);
+/// Returns true if such a line belongs in a brief log, or else in a complete one.
+[[nodiscard]] bool IsShown(system::Emphasis emphasis, bool is_brief);
 /// Returns the node whose label, such as "node 3", begins the line or follows its time; 0 if there is no label.
 [[nodiscard]] NodeId NodeOfLogLine(std::string_view line);
 /// Later lines carry this state in their JSON.

@@ -41,6 +41,9 @@
 namespace cairn::cli {
 namespace {
 
+/// Tells the next run of this process that an injected fault has wiped the data directory.
+constexpr char kWipedVariable[] = "CAIRN_WIPED";
+
 int Complain(const Status& status) {
   std::cerr << "cairn: " << status.message() << std::endl;
   return ExitCode(status.code());
@@ -330,7 +333,7 @@ std::string LinksText(const config::Cluster& cluster) {
              : "";
 }
 
-void SayWhereItListens(const config::Cluster& cluster, NodeId id) {
+void SayWhereItListens(const config::Cluster& cluster, NodeId id, const std::string& directory) {
   const config::NodeAddress& node = *cluster.Find(id);
   const std::string host = config::ListenHost(cluster, id);
   const Result<std::string> resolved = net::ResolveAddress(host);
@@ -339,14 +342,19 @@ void SayWhereItListens(const config::Cluster& cluster, NodeId id) {
     return name.find(':') == std::string::npos ? fmt::format("{}:{}", name, port)
                                                : fmt::format("[{}]:{}", name, port);
   };
+  const std::string page = node.http_port == 0 ? ""
+                                               : fmt::format("; the page is at {}://{}/",
+                                                             node.tls.any() ? "https" : "http",
+                                                             at(node.host, node.http_port));
+  if (DevPort() == 0) {  // `cairn dev` prints one summary for all its nodes.
+    const system::LogEmphasis summary(system::Emphasis::kSummary);
+    spdlog::info("data in {}{}{}; --verbose shows the whole log", directory, page,
+                 LinksText(cluster));
+  }
   const system::LogEmphasis dim(system::Emphasis::kDim);
   spdlog::info(
       "listens on {} for clients and {} for nodes{}{}{}{}", at(address, node.client_port),
-      at(address, node.peer_port), address == node.host ? "" : ", as " + node.host,
-      node.http_port == 0
-          ? ""
-          : fmt::format("; the page is at {}://{}/", node.tls.any() ? "https" : "http",
-                        at(node.host, node.http_port)),
+      at(address, node.peer_port), address == node.host ? "" : ", as " + node.host, page,
       LinksText(cluster),
       cluster.allow_faults ? "; faults are allowed (allow_faults in the cluster file)" : "");
   spdlog::info(node::ConnectionsText(node, net::FileLimit()));
@@ -361,6 +369,14 @@ void SayWhereItListens(const config::Cluster& cluster, NodeId id) {
         "{} is the loopback address {} on this machine, so no other machine reaches this node: "
         "correct /etc/hosts, or start it with --listen 0.0.0.0",
         host, address);
+  }
+}
+
+void LogLostChain(const node::DurableState& durable, bool was_wiped) {
+  if (was_wiped) {
+    spdlog::info("starts empty after the wipe, and copies the chain from the other nodes");
+  } else if (const std::string words = node::WordsOfALostMember(durable); !words.empty()) {
+    spdlog::error(words);
   }
 }
 
@@ -383,6 +399,19 @@ void Serve(node::Node* node, NodeId id, Signals& signals, ServiceManager* manage
   }
 }
 
+[[noreturn]] void RestartServer(const node::Node& node, const std::string& why) {
+  terminal::RestoreTerminal();
+  if (node.has_new_base()) {
+    start::RestartAfterProgress(why);
+  }
+  if (node.is_wiped()) {
+    ::setenv(kWipedVariable, "1", 1);
+  }
+  const auto& reason = node.exit_reason();
+  const system::LogPeer about{reason ? reason->peer : 0};
+  start::RestartNow(why);
+}
+
 /// Runs the node until it has handed over and finished its calls. A second signal ends that.
 void Depart(node::Node* node, Signals& signals) {
   node->Leave();
@@ -402,6 +431,8 @@ int RunServer(const ServerCommand& command) {
   if (!cluster.ok()) {
     return Complain(cluster.status());
   }
+  const bool was_wiped = std::getenv(kWipedVariable) != nullptr;
+  ::unsetenv(kWipedVariable);
   Signals signals;  // before any thread starts
   LogStyle style = command.log;
   style.always_emphasizes =
@@ -430,7 +461,8 @@ int RunServer(const ServerCommand& command) {
   if (!node.ok()) {
     return Complain(node.status());
   }
-  SayWhereItListens(cluster.value(), command.id);
+  LogLostChain(remembered, was_wiped);
+  SayWhereItListens(cluster.value(), command.id, remembered.directory.path());
   WarnOfWriters(cluster.value());
   if (const std::string warning = config::WildcardWarning(cluster->clients); !warning.empty()) {
     spdlog::warn(warning);
@@ -438,13 +470,7 @@ int RunServer(const ServerCommand& command) {
   node.value()->trace().ShowAtConsole(command.trace.empty() ? 0 : trace.value());
   Serve(node->get(), command.id, signals, &manager);
   if (const auto& why = node.value()->must_restart()) {
-    terminal::RestoreTerminal();
-    if (node.value()->has_new_base()) {
-      start::RestartAfterProgress(*why);
-    }
-    const auto& reason = node.value()->exit_reason();
-    const system::LogPeer about{reason ? reason->peer : 0};
-    start::RestartNow(*why);
+    RestartServer(*node.value(), *why);
   }
   manager.Stopping();
   Depart(node->get(), signals);

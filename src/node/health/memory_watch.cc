@@ -102,8 +102,9 @@ void MemoryWatch::OnWrongState(Slot slot) {
 void MemoryWatch::Wipe() {
   const std::string why = "this node was told to wipe its disk";
   memory_->ledger->FinishCommit();
+  const system::LogEmphasis dim(system::Emphasis::kDim);
   Status wiped = storage::Forget(
-      &memory_->directory, why, [](const std::string& line) { spdlog::warn(line); }, {},
+      &memory_->directory, why, [](const std::string& line) { spdlog::info(line); }, {},
       /*makes_ledger=*/false);
   if (wiped.ok()) {
     // If the process dies before this, the next start finds a state that belongs to no chain, and

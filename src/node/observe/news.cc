@@ -138,9 +138,12 @@ void News::TellOfReturn(const Facts& facts, Micros now) {
   // The status knows the goal only from linked nodes: it falls when links are lost.
   return_->goal = status.leader != 0 ? status.goal : std::max(return_->goal, status.goal);
   if (status.tip >= return_->goal) {
+    const bool is_repeated = facts.is_recovering && return_->said_at == 0;
+    const system::LogEmphasis emphasis(is_repeated ? system::Emphasis::kDim
+                                                   : system::Emphasis::kNone);
     Tell(return_->said_at == 0
-             ? fmt::format("was {} behind and has fetched them{}; its newest is {}", Blocks(got),
-                           sources, status.tip)
+             ? fmt::format("was {} behind, and fetched up to slot {}{}", Blocks(got), status.tip,
+                           sources)
              : fmt::format("has caught up: {}{} in {}, {}; its newest is {}", Blocks(got), sources,
                            took < kSecond ? text::MillisText(took) : text::SecondsText(took),
                            Speed(got, took), status.tip));

@@ -30,6 +30,7 @@ class News {
     const std::map<NodeId, Slot>& fetched;  ///< Number of blocks that each other node has sent.
     const Incarnations& who;                ///< As the chain says, up to the applied slot.
     Incarnations confirmed = {};            ///< See Replica::ConfirmedVoters.
+    bool is_recovering = false;             ///< RecoveryReport logs the missed blocks, too.
   };
   /// Call it often. `now` is monotonic.
   void Look(const Facts& facts, Micros now);

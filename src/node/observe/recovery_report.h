@@ -23,6 +23,8 @@ class RecoveryReport {
   void NoteMessage(const replica::Inbound& inbound);
   /// Logs the lines that have become true.
   void Poll(const api::ReplicaStatus& status, Micros now);
+  /// Returns true from a restart until the last of the four lines is logged.
+  [[nodiscard]] bool is_running() const { return is_restart_ && step_ != Step::kDone; }
 
  private:
   enum class Step : std::uint8_t { kDisk, kMissed, kVote, kDone };

@@ -1,9 +1,15 @@
 #include "node/observe/situation_news.h"
 
+#include <spdlog/spdlog.h>
+
+#include "base/system/log_context.h"
+
 namespace cairn::node {
 namespace {
 
 constexpr Micros kQuietBetweenLeaders = 500'000;
+/// A terminal shows the situation of a node without a leader only after this time.
+constexpr Micros kLastingSituation = kSecond;
 
 }  // namespace
 
@@ -19,6 +25,24 @@ bool SituationNews::Look(const api::ReplicaStatus& status, Micros now) {
   }
   said_ = status.words;
   return true;
+}
+
+void SituationNews::Log(const api::ReplicaStatus& status, bool is_recovering, Micros now) {
+  using system::Emphasis;
+  const system::LogPeer about{status.situation_peer};
+  const bool is_settled = status.leader != 0 && status.decided > 0 && !is_recovering;
+  if (Look(status, now)) {
+    const system::LogEmphasis emphasis(is_settled ? Emphasis::kNone : Emphasis::kDim);
+    spdlog::info(status.words);
+    hidden_since_ = hidden_since_.value_or(now);
+  }
+  if (is_settled) {
+    hidden_since_.reset();
+  } else if (hidden_since_ && now - *hidden_since_ >= kLastingSituation) {
+    const system::LogEmphasis summary(Emphasis::kSummary);
+    spdlog::info(status.words);
+    hidden_since_.reset();
+  }
 }
 
 }  // namespace cairn::node

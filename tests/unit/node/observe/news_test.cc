@@ -83,8 +83,7 @@ TEST_F(NewsTest, AFewMissedBlocksAreOneLine) {
   Stand(5, 5, 0);
   EXPECT_EQ(At(kSecond), "");
   Stand(8, 8, 3);
-  EXPECT_EQ(At(kSecond + 10'000),
-            "was 3 blocks behind and has fetched them from node 3; its newest is 8|");
+  EXPECT_EQ(At(kSecond + 10'000), "was 3 blocks behind, and fetched up to slot 8 from node 3|");
   Stand(9, 10, 3);
   EXPECT_EQ(At(2 * kSecond), "") << "who follows is a block behind all the time";
 }
@@ -97,8 +96,7 @@ TEST_F(NewsTest, ANodeThatLosesItsLinksHasNotCaughtUp) {
   Stand(2, 2, 0);
   EXPECT_EQ(At(kSecond + 20'000), "") << "only linked nodes tell it the goal";
   Stand(5, 5, 3);
-  EXPECT_EQ(At(kSecond + 30'000),
-            "was 3 blocks behind and has fetched them from node 3; its newest is 5|");
+  EXPECT_EQ(At(kSecond + 30'000), "was 3 blocks behind, and fetched up to slot 5 from node 3|");
 }
 
 TEST_F(NewsTest, ANodeCatchesUpWithoutALeaderToo) {
@@ -106,8 +104,7 @@ TEST_F(NewsTest, ANodeCatchesUpWithoutALeaderToo) {
   EXPECT_EQ(At(kSecond), "");
   fetched_ = {{1, 9000}};
   status_.tip = 9000;
-  EXPECT_EQ(At(2 * kSecond),
-            "was 9,000 blocks behind and has fetched them from node 1; its newest is 9000|");
+  EXPECT_EQ(At(2 * kSecond), "was 9,000 blocks behind, and fetched up to slot 9000 from node 1|");
 }
 
 TEST_F(NewsTest, AChangeOfLeadersIsNoReturn) {
