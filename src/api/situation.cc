@@ -48,17 +48,13 @@ std::string DescribeNotHeeded(const std::string& node) {
 }
 
 std::string DescribeReplaced(const Situation& situation) {
-  const std::string replaced =
-      "node " + std::to_string(situation.node) +
-      " is not the one that the chain knows (its data directory was replaced)";
+  const std::string replaced = "node " + std::to_string(situation.node) + " lost its data, and ";
   const std::size_t voters = situation.connected - situation.forgetful.size() - 1;
   if (situation.other != 0 || voters >= QuorumOf(situation.nodes)) {
-    return replaced + ": it learns, without a vote, until a leader readmits it" +
-           AndFull(situation);
+    return replaced + "regains its vote after it has caught up" + AndFull(situation);
   }
-  return "no majority: " + replaced +
-         ": it learns, without a vote, and regains none unless it hears " +
-         std::to_string(QuorumOf(situation.nodes)) + " nodes that have kept their data; it hears " +
+  return "no majority: " + replaced + "can't vote until " +
+         std::to_string(QuorumOf(situation.nodes)) + " intact nodes are up; it reaches " +
          std::to_string(voters) +
          ". Start any node that is down. If too few have kept their data, see `cairn help recover`";
 }
@@ -114,9 +110,7 @@ std::string Describe(const Situation& situation) {
              "then "
              "restarts from it";
     case Kind::kLostChain:
-      return node +
-             " was a member of a cluster that had formed, and has lost the chain: it learns it "
-             "from a node that has it, and never takes part in forming a new cluster";
+      return node + " was a member, but has lost the chain: it waits for a copy from another node";
     case Kind::kOtherEra:
       return "no majority: " + node + " and " + other +
              " are of different eras, so they refuse each other. One of them runs on a data "
@@ -141,8 +135,9 @@ std::string Describe(const Situation& situation) {
     case Kind::kForming:
       return DescribeForming(situation);
     case Kind::kNoMajority:
-      return "no majority: " + node + " is connected with " + std::to_string(situation.connected) +
-             " of " + std::to_string(situation.nodes) + " nodes (itself included) and " +
+      return "no majority: only " + std::to_string(situation.connected) + " of " +
+             std::to_string(situation.nodes) +
+             (situation.connected == 1 ? " nodes is" : " nodes are") + " reachable, and " +
              std::to_string(QuorumOf(situation.nodes)) + " are needed";
     case Kind::kMajorityForgot:
       return DescribeMajorityForgot(situation);
@@ -152,7 +147,7 @@ std::string Describe(const Situation& situation) {
              "longer vote. Stop it, move its data directory away and start it with an empty one; "
              "if a majority is affected, stop all nodes and run `cairn recover`";
     case Kind::kLeaderOutOfReach:
-      return node + " does not hear the leader, but its neighbours do: ask one of them";
+      return node + " lost contact with the leader";
     case Kind::kHung:
       return node + " waits for RocksDB to write a table file: check its disk";
     case Kind::kNoLeader:

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <utility>
+#include <vector>
 
 #include "base/common/check.h"
+#include "base/text/text.h"
 
 namespace cairn::api {
 namespace {
@@ -60,15 +62,18 @@ std::string Slots(const TraceEvent& event) {
 }
 
 std::string DescribeDecided(const TraceEvent& event) {
-  std::string text = "decided " + Slots(event);
+  const std::string decided = IsRange(event) ? "slots " + Slots(event) + " are decided"
+                                             : "slot " + Slots(event) + " is decided";
   if (event.from != 0) {
-    return text + ", says " + std::to_string(event.from);
+    return decided + " (from node " + std::to_string(event.from) + ")";
   }
-  text += event.by == 0 ? "" : " by";
+  std::vector<NodeId> voters;
   for (NodeId node = 1; node <= kMaxNodes; ++node) {
-    text += (event.by >> node & 1U) != 0 ? " " + std::to_string(node) : "";
+    if ((event.by >> node & 1U) != 0) {
+      voters.push_back(node);
+    }
   }
-  return text;
+  return decided + (voters.empty() ? "" : " (accepted by " + text::NodesText(voters) + ")");
 }
 
 std::string DescribeSynced(const TraceEvent& event) {

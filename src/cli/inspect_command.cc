@@ -62,7 +62,7 @@ std::string NextStartLine(const offline::DiskSummary& disk, const replica::Ledge
   const Slot replayed = head.decided - std::max(saved, disk.base);
   std::string text = fmt::format(
       "{}: the next start {}replays {}",
-      saved == 0 ? "state/ has no saved state" : fmt::format("state/ ends at slot {}", saved),
+      saved == 0 ? "no snapshot yet" : fmt::format("state/ ends at slot {}", saved),
       saved < disk.base ? fmt::format("loads the checkpoint of slot {}, then ", disk.base) : "",
       text::Plural(replayed, "block"));
   if (head.tip > head.decided) {

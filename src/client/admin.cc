@@ -209,7 +209,7 @@ Result<std::string> FailProcess(Client& client, NodeId node) {
     return Status::Unknown(config::NodeText(link.address()) +
                            " was told to fail, but is still connected and did not answer");
   }
-  return "node " + std::to_string(node) + " was told to fail, and its connection is gone";
+  return "node " + std::to_string(node) + " was killed";
 }
 
 }  // namespace cairn::client

@@ -57,10 +57,12 @@ void SayWhatWasSalvaged(const std::string& ledger, const Salvaged& salvaged, con
     say("not all of it can be read: " + Sentence(file));
   }
   for (const replica::Hole& hole : salvaged.holes) {
-    say("of the " + KindOfBlocks(hole, salvaged) + "blocks of " + Range(hole.first, hole.last) +
-        " in " + ledger +
-        " some are lost, and the rest can't be verified without them; the node fetches them from "
-        "its peers before it replays or serves them.");
+    // The salvage counts the unreadable blocks of all holes together.
+    const std::uint64_t count = salvaged.holes.size() == 1 ? salvaged.missing : 0;
+    say((count == 0 ? "some" : std::to_string(count)) + " " + KindOfBlocks(hole, salvaged) +
+        (count == 1 ? "block in " : "blocks in ") + Range(hole.first, hole.last) + " of " + ledger +
+        (count == 1 ? " is damaged; the node fetches it" : " are damaged; the node fetches them") +
+        " from its peers.");
   }
   say("the ledger was rebuilt from all that could be read and verified (" +
       (salvaged.missing == 0 ? "nothing is lost" : CountedBlocks(salvaged) + " lost") +

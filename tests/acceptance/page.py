@@ -188,7 +188,7 @@ class Links(AtThePage):
         slot = self.cairn("put", "color", "green", "--json").json["slot"]
         self.cell(a, slot, "decided")
         self.write("far", "x", through=a)
-        self.reads("#written .bad", "does not hear the leader")
+        self.reads("#written .bad", "lost contact with the leader")
 
         self.links("failLink", [a], [b, c, d])
         self.says("busy", f"node {a} is cut off", "Writes go on: node . reaches 4 of 5.*can neither write nor learn")

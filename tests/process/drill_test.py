@@ -34,7 +34,7 @@ class Drill(unittest.TestCase):
         self.assert_plays("lost-disk", "form the cluster: node 1 is", r"\| +readmit: node \d is")
 
     def test_bit_rot(self):
-        self.assert_plays("bit-rot", r"slots \d+ to \d+ .* are lost", "ledger-1, state-1")
+        self.assert_plays("bit-rot", r"slots \d+ to \d+ .* (is|are) damaged", "ledger-1, state-1")
 
     def test_forgery(self):
         done = play("forgery")

@@ -166,14 +166,14 @@ class Readmission(ProcessTest):
         self.wipe(cluster, 1)
         cluster.start(1, 3)  # No majority that knows the chain: nobody can readmit it.
         for _ in range(2):
-            cluster[1].says("learns, without a vote")
+            cluster[1].says("lost its data, and ")
             seen.append(incarnation(cluster[1]))
             refused = cluster.cairn("put", "--timeout", "1", "k", "v")
             self.assertEqual(refused.code, 4, refused)
             cluster.kill(1)
             self.wipe(cluster, 1)
             cluster.start(1)
-        cluster[1].says("learns, without a vote")
+        cluster[1].says("lost its data, and ")
         seen.append(incarnation(cluster[1]))
         self.assertEqual(len(set(seen)), 4)
         cluster.start(2)

@@ -58,7 +58,7 @@ class Recover(ProcessTest):
         cluster.start(4, 5)
         for node_id in (1, 2, 3):
             cluster.start(node_id)
-            cluster[node_id].says("learns, without a vote")
+            cluster[node_id].says("lost its data, and ")
 
         # All nodes talk to each other, and still a majority does not know the chain.
         refused = cluster.cairn("put", "--timeout", "2", "k0", "other")

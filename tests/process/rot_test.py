@@ -115,7 +115,7 @@ class Rot(ProcessTest):
         self.assertRegex(done.err, r"slot \d+")
 
         self.node.start()
-        lost = self.node.says(r"decided blocks of slots (\d+) to (\d+) in (\S+) some are lost")
+        lost = self.node.says(r"decided blocks? in slots (\d+) to (\d+) of (\S+) (is|are) damaged")
         self.assertIn(str(table), self.node.log())
         self.assertLess(int(lost[1]), int(lost[2]))
         self.node.says("the damaged one was moved to .*quarantine/ledger-1")

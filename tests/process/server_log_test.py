@@ -112,12 +112,12 @@ class ServerLog(ProcessTest):
         node = cluster[1]
         node.answers("trace on blocks", "the trace goes to the log")
         slot = cluster.put("k", "1")["slot"]
-        node.says(rf"Z node 1 trace decided {slot} by 1\n")
+        node.says(rf"Z node 1 trace slot {slot} is decided \(accepted by node 1\)\n")
         self.assertNotIn("synced", node.log())
         node.answers("trace off", "the trace is off")
         slot = cluster.put("k", "2")["slot"]
         node.answers("status", f"decided {slot}")
-        self.assertNotIn(f"decided {slot}", node.log())
+        self.assertNotIn(f"slot {slot} is decided", node.log())
 
     def test_a_log_that_nobody_reads_stops_nobody(self):
         cluster = self.make_cluster(1)

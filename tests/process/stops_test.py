@@ -140,6 +140,7 @@ class StopsWithOneLeader(_StopsCase):
             before = cluster.settle()[0]["tip"]
             self.stop("crash", victim, when)
             self.assert_shown(victim, f"dies {when} its next commit")
+            self.assertIn(f"node {victim}: will crash {when} a sync", cluster.cairn("status").text)
             slot = cluster.put("crash", when)["slot"]
             self.assertEqual(node.wait_exit(), -9)
             tip = cluster.cairn("verify", node.data, "--json").json["tip"]

@@ -78,7 +78,7 @@ def bit_rot(stage):
     stage.write()
     stage.start(victim)
     node.says("(?s)quarantine/ledger-1.* leads")
-    stage.says(victim, "node restarts|can be read|are lost|leads$")
+    stage.says(victim, "node restarts|can be read|damaged; the node fetches|are lost|leads$")
     stage.note(
         "The tip is sound, so it could start; its scrub, which reads the whole chain from the"
         " newest block down, met the damage. Then it began anew, collected what verifies, and set"

@@ -147,10 +147,10 @@ def agree(guide):
     for node_id in guide.cluster.nodes:
         guide.ask(node_id, "trace on blocks", "until trace off")
     leader = guide.cluster.leader()
-    before = guide.said(leader).count("decided 3 by")
+    before = guide.said(leader).count("slot 3 is decided (accepted by")
     guide.ask("client", "put color green", "ok, decided at slot")
     guide.cluster.settle()
-    guide.waits(leader, "decided 3 by", before)
+    guide.waits(leader, "slot 3 is decided (accepted by", before)
     return {"leader": leader}
 
 

@@ -180,7 +180,8 @@ Result<std::string> CompareWithMemory(const ProofFile& file, const chain::Truste
   if (known.size == 0) {
     return std::string();
   }
-  const std::string head = "the head of " + text::CountText(known.size) + " blocks that you know";
+  const std::string head =
+      "the head of " + text::CountText(known.size) + " blocks that this client saved earlier";
   if (known.kinship == chain::Kinship::kForked) {
     return Status::Integrity(
         "its history excludes " + head + ": somebody rewrote the history" +
@@ -234,7 +235,7 @@ std::string ProvenText(const ProofFile& file) {
   }
   return text + "  block    slot " + std::to_string(proven.block.slot) + ", " +
          text::TimeText(proven.block.time) + ", " + proven.hash.Hex() + "\n  head     " +
-         HeadText(proven) + "\n" + (file.memory.empty() ? "" : "  memory   " + file.memory + "\n");
+         HeadText(proven) + "\n" + (file.memory.empty() ? "" : "  history  " + file.memory + "\n");
 }
 
 /// Returns a file's line of output. A field that does not apply is null.

@@ -163,7 +163,7 @@ std::string Sentence(const std::vector<client::NodeReport>& reports, const Membe
   } else {
     words = "no leader, though " + there.Count();
     if (!there.newest->words.empty()) {
-      words += "; node " + std::to_string(there.newest->node) + " says: " + there.newest->words;
+      words += "; node " + std::to_string(there.newest->node) + " reports: " + there.newest->words;
     }
   }
   if (!there.silent.empty() && there.answering() > 0) {

@@ -37,6 +37,11 @@ OperationResult Exchange::RunCall(const std::string& name, const api::CallBody& 
   if (item.settled) {
     return std::move(item.result);
   }
+  // The timeout may have cut short one more try at the node whose refusal explains the failure.
+  if (silent_.contains(item.refused_by) && links_->at(item.refused_by).Connected() &&
+      !item.sent().Doubtful()) {
+    silent_.erase(item.refused_by);
+  }
   const Micros began = deadline_ - options_.timeout;
   return GiveUp(item, name, TimeoutText(Now() - began));
 }
@@ -240,7 +245,8 @@ void Exchange::TakeAnswer(NodeId node, std::size_t index, const api::Answer& ans
   if (IsBatch()) {
     item.reason = answer.message;
   } else if (!answer.message.empty()) {
-    item.reason = "node " + std::to_string(node) + " says: " + answer.message;
+    item.reason = answer.message + " (reported by node " + std::to_string(node) + ")";
+    item.refused_by = node;
     item.reason_code = answer.reason;
   }
 }

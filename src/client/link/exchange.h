@@ -56,6 +56,7 @@ class Exchange {
     bool settled = false;
     std::string reason{};                // the last one that a node gave for a refusal
     Reason reason_code = Reason::kNone;  // of that refusal; single calls only
+    NodeId refused_by = 0;               // the node that gave the reason; single calls only
     OperationResult result{};
     std::optional<api::RangeCall> read_only{};  // a transaction that is sent as a read
 

@@ -126,7 +126,12 @@ Result<std::string> Stops::CrashAt(Crash when, std::uint32_t write) {
   }
   crash_ = when;
   countdown_ = WriteCountdown(write);
-  return when == Crash::kNever ? "it will not crash at a commit" : "it dies right " + CrashMoment();
+  if (when == Crash::kNever) {
+    return std::string("it will not crash at a sync");
+  }
+  return fmt::format(
+      "it will crash {} {}", when == Crash::kBeforeCommit ? "before" : "after",
+      countdown_.expired() ? "its next sync" : fmt::format("it syncs write {}", write));
 }
 
 std::string Stops::CrashMoment() const {

@@ -22,9 +22,8 @@ TEST(SituationTest, EverySituationIsASentenceOfItsOwn) {
 }
 
 TEST(SituationTest, WithoutAMajorityThePersonLearnsHowManyNodesAreNeeded) {
-  EXPECT_EQ(
-      Describe(Of(Kind::kNoMajority)),
-      "no majority: node 1 is connected with 2 of 5 nodes (itself included) and 3 are needed");
+  EXPECT_EQ(Describe(Of(Kind::kNoMajority)),
+            "no majority: only 2 of 5 nodes are reachable, and 3 are needed");
   EXPECT_TRUE(Contains(Describe(Of(Kind::kMajorityForgot)), "node 2 has lost its data"));
   EXPECT_TRUE(Contains(Describe(Of(Kind::kForming)), "it waits for nodes 4 and 5"));
 }

@@ -46,9 +46,9 @@ TEST(TraceTest, ARefusalIsToldWithTheMessageThatIsRefusedAndTheRule) {
 TEST(TraceTest, ADecisionNamesWhoHasAcceptedItOrWhoSaysSo) {
   EXPECT_EQ(
       Describe({.verb = TraceVerb::kDecided, .ballot = kNew, .first = 42, .slot = 42, .by = 0x16}),
-      "decided 42 by 1 2 4");
+      "slot 42 is decided (accepted by nodes 1, 2 and 4)");
   EXPECT_EQ(Describe({.verb = TraceVerb::kDecided, .from = 2, .first = 5, .slot = 260}),
-            "decided 5 to 260, says 2");
+            "slots 5 to 260 are decided (from node 2)");
 }
 
 TEST(TraceTest, ASyncSaysHowLongItTookAndWhatIsDurable) {

@@ -138,7 +138,8 @@ TEST_F(ClientTest, SaysUnavailableWhenEveryTransmissionWasRefused) {
   const OperationResult result = client_.Put("k", "v");
   EXPECT_EQ(result.code, Code::kUnavailable);
   EXPECT_EQ(ExitCode(result.code), 4);
-  EXPECT_NE(result.message.find("says: no majority: 2 of 5 nodes answer"), std::string::npos)
+  EXPECT_NE(result.message.find("no majority: 2 of 5 nodes answer (reported by node "),
+            std::string::npos)
       << result.message;
   EXPECT_NE(result.message.find("nodes 4 and 5 did not answer within"), std::string::npos)
       << result.message;

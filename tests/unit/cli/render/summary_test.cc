@@ -110,7 +110,7 @@ TEST(SummaryTest, BelievesAVoterMoreThanALearnerAboutTheLackOfALeader) {
   client::NodeReport other = Report(3, "follower", 9, 0, false);
   other.report->replica.ballot = {};
   EXPECT_EQ(Summarize({learner, voter, other}).words,
-            "no leader, though 3 of 3 nodes answer; node 2 says: hears none");
+            "no leader, though 3 of 3 nodes answer; node 2 reports: hears none");
 }
 
 TEST(SummaryTest, IsLoudAboutTwoDecidedBlocksAtOneSlot) {

@@ -182,7 +182,7 @@ TEST(ReplicaTest, ALearnerNeitherStandsNorPromises) {
   node.Hear(2, paxos::Prepare{BallotOf(6, 2), 1, BallotOf(5, 3), 1});
   node.Turns();
   EXPECT_TRUE(node.Said<paxos::Promise>().empty());
-  EXPECT_NE(node->Report().words.find("without a vote"), std::string::npos);
+  EXPECT_NE(node->Report().words.find("lost its data, and "), std::string::npos);
 }
 
 // R1: above all ballots that it has heard of, so that no node has to refuse it.

@@ -110,7 +110,7 @@ TEST_F(OpenOrSalvageTest, ALostDecidedBlockIsAHoleThatAPeerFills) {
   const auto opened = OpenOrFail(node_);
   ExpectItself(opened);
   ExpectSaid("requested a salvage: a test lost a block.");
-  ExpectSaid("of the decided blocks of slots 14 to 30 in " + node_ + "/ledger some are lost");
+  ExpectSaid("1 decided block in slots 14 to 30 of " + node_ + "/ledger is damaged");
   ExpectSaid("(1 decided block is lost)");
   Ledger& ledger = opened->ledger();
   EXPECT_EQ(ledger.holes(), (std::vector<replica::Hole>{{14, 30, chain_[30]->hash}}));
@@ -150,7 +150,7 @@ TEST_F(OpenOrSalvageTest, AnOlderVersionOfABlockThatFitsIsFoundInItsTable) {
 TEST_F(OpenOrSalvageTest, ALostBlockThatIsNotDecidedIsAHoleToo) {
   LoseBlock(47);
   ExpectItself(OpenOrFail(node_));
-  ExpectSaid("of the blocks of slots 31 to 47 in " + node_ + "/ledger some are lost");
+  ExpectSaid("1 block in slots 31 to 47 of " + node_ + "/ledger is damaged");
   ExpectNextStartIsSound();
 }
 
