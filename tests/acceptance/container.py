@@ -343,15 +343,17 @@ class Image(unittest.TestCase):
             return run(*shell, input=command, stderr=subprocess.STDOUT)
 
         steps = steps_of(EXERCISES.read_text("utf-8"), "## Exercises")
-        for command, expected in steps[:2]:
+        for command, expected in steps[1:3]:
             self.assertEqual(words_alone(typed(command)), words_alone("\n".join(expected)))
             typed("cairn wait --same-tip")
         # readme_test.py plays all exercises. Only their tools and paths depend on the image.
         for tool in {tool for command, _ in steps for tool in re.findall(r" \| (\w+)", command)}:
             typed(f"command -v {tool}")
+        roles = typed(f"{steps[0][0]}; roles; echo $L $A $B $C $D")
+        self.assertCountEqual(roles.split(), "12345")
         typed("cairn dev kill 5")
         inspect = next(command for command, _ in steps if command.startswith("cairn inspect"))
-        self.assertIn("promised ballot", typed(inspect.split(" | ")[0]))
+        self.assertIn("promised ballot", typed("L=5; " + inspect.split(" | ")[0]))
 
     def test_the_tour_plays_to_its_end(self):
         container = Container(self, "tour", [])

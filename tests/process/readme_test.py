@@ -34,7 +34,7 @@ VARIES = (
     (re.compile(r"nonce +\d+"), "nonce N"),
     (re.compile(r"\b(leader|follower)\b( +\d+\.\d\b)?"), "ROLE"),
     (re.compile(r"signed by nodes .* of"), "signed by NODES of"),
-    (re.compile(r"\bnode \d (says|leads|is connected)\b"), r"node N \1"),
+    (re.compile(r"\bnode \d (leads|is connected)\b"), r"node N \1"),
     (re.compile(r"\d+\.\d (m?s)\b"), r"N \1"),
     (re.compile(r"[ \t]+"), " "),
 )
@@ -165,7 +165,7 @@ class RecoveryPage(ProcessTest):
 
 
 class ExercisesAlone(ProcessTest):
-    """Of a class. Node 5 leads in the text; here, whoever does stands for it. The test runs
+    """Of a class. The page's function `roles` names the leader and the followers. The test runs
     the nodes in place of `cairn dev`, so that it can slow their clocks."""
 
     maxDiff = None
@@ -190,15 +190,17 @@ class ExercisesAlone(ProcessTest):
         """Yields each command with what it should print and what it printed."""
         self.cluster.start()
         self.cluster.settle()
-        leader = steady_leader(self.cluster)
-        names = {"5": str(leader), str(leader): "5"}
+        steady_leader(self.cluster)
+        roles = steps_of(EXERCISES.read_text("utf-8"), "## Exercises")[0][0]
+        names = {}
         for command, expected in steps_of(exercise, "### begin"):
-            # Ids of nodes are digits that stand alone, but for these.
-            meant = re.sub(
-                r"(?<!timeout )(?<!from )(?<!-n )(?<!&)\b[1-5]\b(?! s|>|-)|(?<=/node)\d",
-                lambda digit: names.get(digit[0], digit[0]),
-                command.replace("cairn-dev/", "./"),
-            )
+            if command == "roles":
+                ids = self.type(f"{roles}; roles; echo $L $A $B $C $D").split()
+                names = dict(zip("LABCD", ids, strict=True))
+                leader = int(names["L"])
+                continue
+            meant = re.sub(r"\$([LABCD])\b", lambda name, ids=names: ids[name[1]],
+                           command.replace("cairn-dev/", "./"))
             if meant.startswith("cairn dev start"):
                 self.cluster.start(*map(int, meant.split()[-1].split(",")))
                 self.cluster.settle()
@@ -208,7 +210,7 @@ class ExercisesAlone(ProcessTest):
                 (self.cluster.directory / "dev.log").write_text(self.cluster[leader].log(), "utf-8")
             if "cairn inspect" in command:
                 self.cluster[leader].wait_exit()
-            if re.search("cairn (chain|verify|fault partition|fault failProcess 1)", command):
+            if re.search(r"cairn (chain|verify|fault partition|fault failProcess \$A)", command):
                 self.cluster.settle()  # Followers hear of a decision a moment later.
             yield command, expected, self.type(meant)
             killed = re.match(r"cairn fault failProcess (\d)", meant)
@@ -229,7 +231,7 @@ class ExercisesAlone(ProcessTest):
         elif "partition" in command and len(self.cluster.status()["nodes"]) == 4:
             wait_until("neither half has a leader", lambda: not leaders())
         elif "partition" in command:
-            majority = [{names.get(node, node)} for node in "123"]
+            majority = [{names[name]} for name in "ABC"]
             wait_until("only the larger side has a leader", lambda: leaders() in majority)
         elif command == "cairn fault heal":
             steady_leader(self.cluster)
@@ -244,7 +246,7 @@ class ExercisesAlone(ProcessTest):
         real_clock = self.cluster.wrap_of
         for exercise in exercises:
             # An extra election would change the output only where the leader is killed.
-            clock = slow_clock if re.search("(failProcess|crash) 5", exercise) else real_clock
+            clock = slow_clock if re.search(r"(failProcess|crash) \$L", exercise) else real_clock
             if clock is not self.cluster.wrap_of:
                 self.cluster.kill()
                 self.cluster.wrap_of = clock
