@@ -204,7 +204,7 @@ struct TracePart {
   bool gap = false;        ///< Events are missing before the first one.
   std::vector<TraceEvent> events = {};
   /// If an injected crash follows the last event: "before sync", "after sync" or "failProcess", and its time
-  /// of day. Only the node's own HTTP port gets these fields.
+  /// of day. Nodes up to 0.5 send these fields only to their own HTTP port.
   std::string crash = {};
   Micros crash_time = 0;
 };

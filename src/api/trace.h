@@ -95,7 +95,7 @@ struct TraceEvent {
   NodeId from = 0;  ///< The sender of one that came; kDecided: who said so, 0 if counted here.
   Ballot ballot = {};
   Ballot accepted = {};
-  Slot first = 0;  ///< The first slot of a range that ends at `slot`; 0: no range.
+  Slot first = 0;  ///< Begins a range that ends at `slot`, or is 0. kSynced: the decided slot.
   Slot slot = 0;
   std::uint64_t count = 0;
   std::uint32_t by = 0;  ///< Bit i: node i has accepted what is decided.

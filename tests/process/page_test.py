@@ -95,7 +95,7 @@ class ConditionalPutInSummary(ProcessTest):
         blocks = json.loads(ask(port, "/chain?summary")[1])["blocks"]
         requests = [request for block in blocks for request in block["requests"]]
         self.assertEqual([each for each in requests if "may_put" in each],
-                         [{"op": "txn", "key": '""', "may_put": '"a"'}])
+                         [{"op": "txn", "key": '""', "may_put": '"a"', "value": '"x"'}])
 
 
 class RecoveryOverHttp(ProcessTest):
@@ -130,6 +130,8 @@ class RecoveryOverHttp(ProcessTest):
         disk = json.loads(ask(page, "/disk?node=1")[1])
         self.assertEqual((disk["promised"], disk["tip"], disk["blocks"][-1]["decided"]),
                          (synced["ballot"], slot + 1, False))
+        self.assertEqual(disk["decided"], synced["decided"])
+        self.assertEqual(disk["blocks"][-1]["first_request"]["value"], "100")
         self.assertEqual(cluster.cairn("dev", "restart", "1").code, 0)
         later = cluster.cairn("put", "later", "1", "--json").json["slot"]
         self.assertEqual(cluster.cairn("dev", "kill", "1").code, 0)

@@ -80,8 +80,8 @@ text::Json ValueJson(const Request& request) {
   return text::BytesJson(request.value);
 }
 
-/// The key of a small transaction that is one put under a condition; empty for any other request.
-std::string KeyOfConditionalPut(const Request& request) {
+/// Returns the put of a small transaction that is one put under a condition.
+std::optional<api::TxnPut> ConditionalPutOf(const Request& request) {
   if (!api::IsTransaction(request.op) || request.value.size() > kShownTxnBytes) {
     return {};
   }
@@ -91,7 +91,7 @@ std::string KeyOfConditionalPut(const Request& request) {
     return {};
   }
   const auto* const put = std::get_if<api::TxnPut>(&transaction->then.front());
-  return put == nullptr ? std::string() : put->key;
+  return put == nullptr ? std::nullopt : std::optional(*put);
 }
 
 }  // namespace
@@ -121,8 +121,13 @@ text::Json BlockSummary(const Block& block) {
     }
     json["requests"].push_back(
         {{"op", api::NameOf(request.op)}, {"key", text::Quote(request.key, kShownKeyBytes)}});
-    if (const std::string key = KeyOfConditionalPut(request); !key.empty()) {
-      json["requests"].back()["may_put"] = text::Quote(key, kShownKeyBytes);
+    text::Json& added = json["requests"].back();
+    const api::OperationRow* const row = api::FindOperation(request.op);
+    if (row != nullptr && row->has_key && row->has_value) {
+      added["value"] = text::Quote(request.value, kShownKeyBytes);
+    } else if (const std::optional<api::TxnPut> put = ConditionalPutOf(request)) {
+      added["may_put"] = text::Quote(put->key, kShownKeyBytes);
+      added["value"] = text::Quote(put->value, kShownKeyBytes);
     }
   }
   return json;

@@ -124,6 +124,12 @@ net::http::Reply DevDiskReply(const std::string& directory) {
     return {.status = 400, .body = text::Dump(disk)};
   }
   for (text::Json& block : disk["blocks"]) {
+    // A short first request is enough for the page to name the block.
+    constexpr std::size_t kMaxRequestBytes = 1024;
+    const text::Json requests = block["requests"];
+    if (!requests.empty() && text::Dump(requests.front()).size() <= kMaxRequestBytes) {
+      block["first_request"] = requests.front();
+    }
     block.erase("requests");
   }
   return {.body = text::Dump(disk)};

@@ -370,7 +370,9 @@ api::TracePart Take(const wire::TracePart& from, FieldCheck& check) {
   api::TracePart part{.life = from.life(),
                       .last = CheckedSlot(from.last(), check),
                       .time = from.time(),
-                      .gap = from.gap()};
+                      .gap = from.gap(),
+                      .crash = from.crash(),
+                      .crash_time = from.crash_time()};
   for (int i = 0; check.ok() && i < from.events_size(); ++i) {
     part.events.push_back(Take(from.events(i), check));
   }

@@ -323,6 +323,8 @@ void Put(const api::TracePart& from, wire::Reply& reply, BlockLoan& /*loan*/) {
   to->set_last(from.last);
   to->set_time(from.time);
   to->set_gap(from.gap);
+  to->set_crash(from.crash);
+  to->set_crash_time(from.crash_time);
   for (const api::TraceEvent& event : from.events) {
     wire::TraceEvent* added = to->add_events();
     added->set_time(event.time);

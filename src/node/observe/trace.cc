@@ -157,6 +157,7 @@ void Trace::NoteSynced(const replica::LedgerWrite& write, Micros took) {
   event.verb = TraceVerb::kSynced;
   event.ballot = write.head.promised;
   event.accepted = write.head.accepted;
+  event.first = write.head.decided;
   event.slot = write.head.tip;
   event.count = took;
   Add(event);

@@ -268,7 +268,8 @@ class RandomMessages {
         api::FaultDone{Bytes(40), {{Bytes(20), AnyHash()}, {Bytes(20), AnyHash()}}},
         api::BackupPart{Bytes(300), 7, AnyHash(), Wide()},
         api::TracePart{Wide(), AnySlot(), Wide(), true,
-                       std::vector<api::TraceEvent>(api::kMostTraceEvents, AnyEvent())},
+                       std::vector<api::TraceEvent>(api::kMostTraceEvents, AnyEvent()), Bytes(12),
+                       Wide()},
         api::RangePart{{{Bytes(10), Bytes(50), AnySlot(), Wide(), Wide(), Wide(), Wide(), Wide()},
                         {Bytes(1), "", AnySlot()}},
                        Wide(),
@@ -499,7 +500,8 @@ inline auto Fields(const api::TraceEvent& m) {
 }
 inline auto Fields(const api::TracePart& m) {
   // All its events are equal.
-  return std::make_tuple(m.life, m.last, m.time, m.gap, m.events.size(), Fields(m.events.at(0)));
+  return std::make_tuple(m.life, m.last, m.time, m.gap, m.events.size(), Fields(m.events.at(0)),
+                         m.crash, m.crash_time);
 }
 
 /// Whether both have the same type and the same fields.

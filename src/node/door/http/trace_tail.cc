@@ -11,6 +11,8 @@ constexpr Micros kTracePollInterval = 100'000;
 constexpr Micros kWholeTrace = ~Micros{0};
 constexpr std::size_t kTraceTailEvents = 100;
 
+}  // namespace
+
 text::Json TraceEventJson(const api::TraceEvent& event) {
   const std::string name(api::RowOf(event.verb).name);
   const bool is_arrival = event.from != 0 && event.verb != api::TraceVerb::kDecided;
@@ -25,7 +27,7 @@ text::Json TraceEventJson(const api::TraceEvent& event) {
   add("from", event.from != 0, event.from);
   add("ballot", !event.ballot.IsNone(), event.ballot.ToString());
   add("accepted", !event.accepted.IsNone(), event.accepted.ToString());
-  add("first", event.first != 0, event.first);
+  add(event.verb == api::TraceVerb::kSynced ? "decided" : "first", event.first != 0, event.first);
   add("slot", event.slot != 0, event.slot);
   add("count", event.count != 0, event.count);
   add("cut", event.cut, true);
@@ -38,8 +40,6 @@ text::Json TraceEventJson(const api::TraceEvent& event) {
   json["text"] = api::Describe(event);
   return json;
 }
-
-}  // namespace
 
 TraceTail::TraceTail(Runner* runner, std::function<void()> on_crash)
     : loop_(&runner->bridge().loop()),

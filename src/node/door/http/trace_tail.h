@@ -14,6 +14,9 @@
 
 namespace cairn::door {
 
+/// Returns the event as the page reads it.
+[[nodiscard]] text::Json TraceEventJson(const api::TraceEvent& event);
+
 /// For the thread of the runner's loop.
 class TraceTail {
  public:
