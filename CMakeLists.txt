@@ -120,6 +120,11 @@ set_source_files_properties(src/net/http/loop.cc src/net/http/http1.cc PROPERTIE
 cairn_library(door FOLDERS src/node/door src/net/zmtp USES cairn_net cairn_etcd_proto)
 # The page is part of the program.
 file(GLOB page_files CONFIGURE_DEPENDS src/node/door/http/page/* src/verifiers/verify.mjs)
+add_custom_command(OUTPUT ${PROJECT_BINARY_DIR}/recording.template
+                   COMMAND ${CMAKE_COMMAND} -DOUT=${PROJECT_BINARY_DIR}/recording.template
+                           -P ${PROJECT_SOURCE_DIR}/src/node/door/http/recording.cmake
+                   DEPENDS ${page_files} src/node/door/http/recording.cmake VERBATIM)
+list(APPEND page_files ${PROJECT_BINARY_DIR}/recording.template)
 string(REPLACE ";" "," page_list "${page_files}")
 add_custom_command(OUTPUT ${PROJECT_BINARY_DIR}/page_files.cc
                    COMMAND ${CMAKE_COMMAND} -DOUT=${PROJECT_BINARY_DIR}/page_files.cc

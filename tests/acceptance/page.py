@@ -11,160 +11,18 @@ import os
 import pathlib
 import re
 import signal
-import subprocess
 import sys
-import tempfile
 import time
 import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE / "browser"), str(HERE.parent)]
 
-from harness.cluster import (  # noqa: E402
-    PROGRAM, clean_environment, die_with_the_tests, run_cairn, wait_until)
+from harness.cluster import wait_until  # noqa: E402
+from page_case import SIZES, AtThePage  # noqa: E402
 from page_token import PageOfAClusterWithKeys  # noqa: E402, F401
-from harness.ports import Ports  # noqa: E402
-from webdriver import Browser  # noqa: E402
 
-SIZES = {"wide": (1280, 800), "phone": (390, 844)}
-HEADLINE = "return document.querySelector('#situation').textContent"
-
-
-class AtThePage(unittest.TestCase):
-    size = 5
-    pictures = None
-
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory(prefix="cairn-page-")
-        self.addCleanup(folder.cleanup)
-        self.ports = Ports(17)
-        self.addCleanup(self.ports.release)
-        text = '# Written by `cairn dev`.\n[cluster]\nname = "cairn"\nallow_faults = true\n'
-        for node in range(1, self.size + 1):
-            client, peer, http = self.ports[3 * node - 3 : 3 * node]
-            text += (
-                f'\n[[node]]\nid = {node}\nhost = "127.0.0.1"\nclient_port = {client}\n'
-                f"peer_port = {peer}\nhttp_port = {http}\n"
-            )
-        self.config = pathlib.Path(folder.name) / "cluster.toml"
-        self.config.write_text(text, "utf-8")
-        self.dev = subprocess.Popen(
-            [PROGRAM, "dev", folder.name, "--port", str(self.ports[15])],
-            stdin=subprocess.PIPE,
-            stdout=self.enterContext(open(self.config.parent / "out", "wb")),
-            stderr=subprocess.STDOUT,
-            env=clean_environment(),
-            preexec_fn=die_with_the_tests,
-        )
-        self.addCleanup(self.end)
-        self.browser = self.enterContext(Browser(self.ports[16]))
-        self.url = f"http://127.0.0.1:{self.ports[15]}/"
-        wait_until("the page is served", lambda: b"The page is at" in (self.config.parent / "out").read_bytes())
-        self.browser.open(self.url, *SIZES["wide"])
-
-    def end(self):
-        self.dev.stdin.close()
-        self.dev.send_signal(signal.SIGINT)
-        self.assertEqual(self.dev.wait(60), 0)
-
-    def cairn(self, *words, **options):
-        done = run_cairn(*words, environment=clean_environment(CAIRN_CONFIG=self.config), **options)
-        self.assertEqual(done.code, 0, done)
-        return done
-
-    def sees(self, pattern):
-        """Waits for words in the headline."""
-        self.browser.wait(f"the headline says /{pattern}/", f"return /{pattern}/.test((() => {{ {HEADLINE} }})())")
-        return self.browser.run(HEADLINE)
-
-    def happened(self, pattern):
-        self.browser.wait(
-            f"the story says /{pattern}/",
-            "return new RegExp(arguments[0]).test(document.querySelector('#events').innerText)",
-            pattern,
-        )
-
-    def reads(self, selector, pattern):
-        script = "return new RegExp(arguments[1]).test(document.querySelector(arguments[0])?.innerText ?? '')"
-        self.browser.wait(f"{selector} says /{pattern}/", script, selector, pattern)
-
-    def says(self, kind, words, reason=""):
-        """Waits for a headline of this colour, with its reason."""
-        self.browser.wait(
-            f"the headline is {kind}, and says /{words}/ because /{reason}/",
-            """const [situation, reason] = ['situation', 'reason'].map((id) => document.getElementById(id));
-               return situation.className === arguments[0] && new RegExp(arguments[1]).test(situation.textContent)
-                 && new RegExp(arguments[2]).test(reason.textContent)""",
-            kind, words, reason)
-
-    def is_well(self):
-        """Waits until it is, and empties the story. Returns the leader, and the other nodes."""
-        self.says("good", f"all {self.size} nodes are up")
-        self.browser.run("document.querySelector('#events').replaceChildren()")
-        leader = self.leader()
-        return leader, [node for node in range(1, self.size + 1) if node != leader]
-
-    def ring_shows(self, node, word):
-        self.browser.wait(f"the ring shows node {node} as {word}", "return !!document.querySelector(arguments[0])",
-                          f"#stage .node[aria-label='Node {node}: {word}']")
-
-    def write(self, key, value, through=""):
-        self.browser.run("document.querySelector('#write').reset(); document.querySelector('#written').replaceChildren()")
-        self.browser.click(f"#write-node option[value='{through}']")
-        self.browser.type("#write-key", key)
-        self.browser.type("#write-value", value + "\ue007")
-
-    def press(self, label, node=None):
-        """A button for this node, or for the selected one."""
-        if node:
-            self.select(node)
-        selector = f"#faults [data-does='{label}']"
-        self.browser.wait(f"there is a button: {label}", "return !!document.querySelector(arguments[0])", selector)
-        if self.browser.run("return !!document.querySelector(arguments[0]).closest('details:not([open])')", selector):
-            self.browser.click("#more summary")
-        self.browser.click(selector)
-
-    def cell(self, node, slot, state):
-        """Waits for a cell of the grid of disks, and returns its text."""
-        return self.browser.wait(f"slot {slot} of node {node} is {state}", "return document.querySelector(arguments[0])?.innerText",
-                                 f"#grid [data-node='{node}'] .{state}[data-slot='{slot}']")
-
-    def jump(self, landmark, sentence):
-        """The nodes report one after the other, so the last landmark can still change."""
-        def arrives():
-            self.browser.click(button)
-            return re.search(sentence, self.browser.text("#sentence"))
-
-        button = f"#landmarks [data-does='{landmark}']:not([hidden])"
-        self.reads(button, landmark)
-        wait_until(f"{landmark} says /{sentence}/", arrives)
-
-    def crash_in_a_write(self, leader, when, old_value=None):
-        self.press(f"Crash {when} sync", leader)
-        self.reads("#common", "Cancel the crash")
-        self.write("pay", "100", through=leader)
-        if old_value:
-            self.reads("#replace[open]", old_value)
-            self.browser.click("#replace [value=replace]")
-        self.reads("#written .bad", "outcome is unknown")
-        self.reads("#caption", f"Node {leader}'s directory")
-
-    def select(self, node):
-        self.browser.click(f"#stage .node[aria-label^='Node {node}:'] .body")
-
-    def picture(self, name):
-        if self.pictures is None:
-            return
-        for size, (width, height) in SIZES.items():
-            for dark in (False, True):
-                shade = "dark" if dark else "light"
-                self.browser.look(width, height, dark)
-                time.sleep(0.3)  # for the eye only: nothing is judged by it
-                self.browser.picture(f"{self.pictures}/{name}-{size}-{shade}.png", whole=True)
-        self.browser.look(*SIZES["wide"])
-
-    def leader(self):
-        return int(re.search(r"Node (\d) leads", self.sees("leads"))[1])
+CLASSROOMS = [(1366, 650), (1280, 720), (1024, 768), (1920, 1080)]
 
 
 class Links(AtThePage):
@@ -184,7 +42,7 @@ class Links(AtThePage):
 
         leader, (a, b, c, d) = self.is_well()
         self.links("failLink", [a], [leader])
-        self.says("busy", f"node {a} does not hear the leader", "can learn blocks through other nodes, but not write")
+        self.says("busy", f"node {a} has lost contact with the leader", "can learn blocks through other nodes, but not write")
         slot = self.cairn("put", "color", "green", "--json").json["slot"]
         self.cell(a, slot, "decided")
         self.write("far", "x", through=a)
@@ -222,7 +80,7 @@ class Processes(AtThePage):
 
         second = next(node for node in (1, 2, 3) if node not in (leader, self.leader()))
         self.cairn("fault", "crash", str(second), "after")
-        self.happened(f"Node {second} has an injected fault.\\sIt reports: dies after its next commit")
+        self.happened(f"Node {second} has an injected fault.\\sIt will crash after its next sync")
         self.write("last", "words")
         self.happened(f"Node {second} does not answer any more.\\sThe majority is gone. Writes are refused")
         self.says("bad", "There is no majority", "1 of 3 voters.*stays on the disks")
@@ -240,7 +98,7 @@ class Processes(AtThePage):
         self.press("Resume it")
         self.happened(f"Node {leader} is resumed")
 
-        for fault, words in (("delay", "are delayed"), ("slowDisk", "5 ms longer")):
+        for fault, words in (("delay", "are delayed"), ("slowDisk", "syncs take longer")):
             _, (node, _) = self.is_well()
             self.cairn("fault", fault, str(node), "5")
             self.says("busy", f"node {node} has an injected fault", "Writes go on")
@@ -261,15 +119,22 @@ class Recovery(AtThePage):
         leader, (a, b) = self.is_well()
         slot = self.cairn("put", "pay", "none", "--json").json["slot"] + 1
         ballot = self.cairn("status", "--json").json["nodes"][leader - 1]["promised"]
-        self.crash_in_a_write(leader, "after", old_value="none")
+        self.crash_in_a_write(leader, old_value="none")
         self.assertEqual(self.cairn("get", "pay").text, "100\n")
         self.reads("#caption", f"promised ballot {ballot} and accepted slot {slot},")
-        self.assertEqual(self.cell(leader, slot, "accepted"), self.cell(a, slot, "decided"))
+        self.assertEqual([self.cell(leader, slot, "accepted"), self.cell(a, slot, "decided")], ["pay=100"] * 2)
+        self.browser.click("#hashes")
+        self.assertEqual(self.cell(a, slot, "decided"), self.cairn("chain", "--from", str(slot), "--json").lines[0]["hash"][:6])
+        self.browser.click("#hashes")
         self.jump("Crash", f"Node {leader} crashes just after the sync")
-        self.jump("Surviving write", f'Slot {slot} .put "pay". survived.*nodes {a} and {b} had synced')
+        self.jump("Surviving write", f'Slot {slot} .pay=100. survived.*nodes {a} and {b} had synced')
         self.picture("survived")
 
         self.jump("Election", "to promise ballot")
+        self.says("busy", f"Node [{a}{b}] asks for promises; node {leader} is down", "promised on the disk of node")
+        self.assertEqual([self.cell(node, slot, "accepted") for node in (1, 2, 3)], ["pay=100"] * 3)
+        self.ring_shows(self.browser.text("#sentence")[5], "candidate")
+        self.assertNotIn("leads now", self.browser.text("#events"))
         sentences = []
         while "to reject ballots below" not in self.browser.text("#sentence"):
             sentences.append(self.browser.text("#sentence"))
@@ -277,16 +142,20 @@ class Recovery(AtThePage):
             self.browser.click("#next")
         promise = self.browser.text("#sentence")
         self.assertIn(f"{promise[:6]} syncs its disk, so the promise", " ".join(sentences))
+        self.assertEqual(self.browser.text(f"#grid [data-node='{promise[5]}'] td"), re.search(r"below ([\d.]+),", promise)[1])
         self.browser.click("#back")
         self.assertEqual(self.browser.text("#sentence"), sentences[-1])
-        self.browser.type("#lanes", "\ue014")  # The right arrow key.
+        self.browser.type("body", "\ue014")  # The right arrow key.
         self.assertEqual(self.browser.text("#sentence"), promise)
         position = self.browser.text("#position")
         missed = self.cairn("put", "missed", "1", "--json").json["slot"]
-        self.cell(a, missed, "decided")
+        self.reads("#blocks", "missed")
+        self.assertEqual(self.browser.text("#position"), position, "a paused timeline stands still")
+        self.browser.click("#play")
+        wait_until("it plays on", lambda: int(self.browser.text("#position").split()[1]) > int(position.split()[1]) + 1)
         self.press("Start it", leader)
         self.cell(leader, missed, "decided")
-        self.assertEqual(self.browser.text("#position"), position, "a paused timeline stands still")
+        self.assertEqual([self.browser.text("#position"), self.browser.text("#play")], ["live", "Play"])
         self.jump("Restart", f"Node {leader} starts.* promise for ballot {ballot} .* no decision for slot {slot}")
         self.jump("Catch-up", f"Node [{a}{b}] .*node {leader} .*slots {slot} to {missed}")
         self.picture("caught-up")
@@ -297,6 +166,8 @@ class Recovery(AtThePage):
         self.cairn("fault", "crash", str(leader), "before")
         self.cairn("put", "retried", "1")
         self.jump("Crash", f"Node {leader} crashes just before a sync")
+        self.reads("#caption", f"is down. .* up to slot {missed}")
+        self.browser.click("#pause")
         self.reads("#caption", f"directory .* up to slot {missed}")
         self.browser.run("fetch(arguments[0], { method: 'POST' })",  # Its condition fails, because the key exists.
                          f"http://127.0.0.1:{self.ports[3 * self.leader() - 1]}/put?key=retried&revision=0")
@@ -317,13 +188,84 @@ class Recovery(AtThePage):
 
         # A delayed Accept dies with its sender.
         slot = self.cairn("put", "color", "red", "--json").json["slot"] + 1
-        self.cairn("fault", "delay", str(leader), "100")
-        self.crash_in_a_write(leader, "after")
+        self.crash_in_a_write(leader, "Lose next write")
         self.cairn("put", "winner", "1")
         self.assertIn("≠", self.cell(leader, slot, "rival"))
         self.picture("rivals")
         self.press("Start it", leader)
         self.assertEqual(self.cell(leader, slot, "decided"), self.cell(others[0], slot, "decided"))
+        self.jump("Lost write", f"Node {leader} replaces its block in slot {slot} .pay=100. with the leader's .winner=1.*no promise")
+        self.assertEqual(self.browser.text("#landmarks [data-does='Surviving write']:not([hidden])"), "")
+        self.picture("lost")
+
+
+class Lecture(AtThePage):
+    STEPS = """const steps = [], text = (selector) => document.querySelector(selector).innerText;
+        document.querySelector('#lanes').dispatchEvent(new KeyboardEvent('keydown', { key: 'Home', bubbles: true }));
+        for (let i = Number(text('#position').split(' ')[3]); i > 0; i -= 1) {
+          steps.push([text('#situation'), text('#sentence'), [...document.querySelectorAll('#grid td:not(:has(.cell))')].map((td) => td.innerText).join()]);
+          document.querySelector('#next').click();
+        }
+        return steps"""
+
+    def fits(self, name):
+        """At each size, the disks, all lanes and the sentence are in the window, and no list cuts a line."""
+        sizes = []
+        for width, height in CLASSROOMS:
+            for dark in (False, True):
+                self.browser.look(width, height, dark)
+                self.browser.wait(f"the page fits {width} × {height}", """
+                    const lines = (list) => list.getBoundingClientRect().height / parseFloat(getComputedStyle(list).lineHeight);
+                    return document.documentElement.scrollWidth <= innerWidth
+                      && [...document.querySelectorAll('#situation, #stage, #disks, #common, #names, #lanes, #sentence')].every((each) => {
+                        const box = each.getBoundingClientRect();
+                        return box.top >= 0 && box.bottom <= innerHeight && box.right <= innerWidth; })
+                      && [...document.querySelectorAll('#events, #events li:not([hidden]), #written')]
+                        .every((each) => Math.abs(lines(each) - Math.round(lines(each))) < 0.1)""", patience=10)
+                if self.pictures:
+                    time.sleep(0.3)  # for the eye only: nothing is judged by it
+                    self.browser.picture(f"{self.pictures}/{name}-{width}x{height}-{'dark' if dark else 'light'}.png")
+            sizes.append(self.browser.run("return parseFloat(getComputedStyle(document.querySelector('#sentence')).fontSize)"))
+        self.assertGreaterEqual(min(sizes), 13)
+        self.assertGreaterEqual(sizes[-1], 20, "the text grows for a projector")
+        self.browser.look(*SIZES["wide"])
+
+    def test_four_sizes_and_a_recording_without_its_cluster(self):
+        leader, (other, *_) = self.is_well()
+        self.cell(other, self.cairn("put", "</script><img src=x>", "a\u202eb", "--json").json["slot"], "decided")
+        self.reads("#common", "Lose next write")
+        self.fits("leader")
+        self.crash_in_a_write(leader)
+        self.happened("leads now")
+        self.jump("Surviving write", "survived")
+        self.fits("step")
+        self.cairn("put", "missed", "1")
+        self.press("Start it", leader)
+        self.jump("Catch-up", f"node {leader}")
+        self.browser.click("#pause")
+        self.end()
+        self.sees("No node answers")
+        self.reads("#sentence", "stops answering")
+        wait_until("all nodes are silent", lambda: self.browser.text("#lanes").count("silent") == self.size)
+
+        steps = self.browser.run(self.STEPS)
+        self.assertIn(f"The client gets no acknowledgement of its write (pay=100) from node {leader}", str(steps))
+        self.assertIn("(</script><img src=x>=a\\u{202e}b)", "".join(sentence for _, sentence, _ in steps))
+        file = self.config.parent / "cairn-recording.html"
+        self.browser.download_to(file.parent)
+        self.browser.click("#save")
+        wait_until("the recording is saved", file.exists)
+        self.browser.open("about:blank")
+        self.browser.log()
+        self.browser.open(file.as_uri(), *SIZES["wide"])
+        self.reads("#hint", "contains keys and values")
+        self.assertEqual(self.browser.run(self.STEPS), steps)
+        self.jump("Crash", f"Node {leader} crashes")
+        self.reads("#caption", f"Node {leader} is down.* promised ballot")
+        self.fits("recording")
+        self.assertEqual(self.browser.run("return performance.getEntriesByType('resource').length"), 0)
+        self.assertEqual(self.browser.log(), [])
+        self.assertFalse(self.browser.run("return !!document.querySelector('img[src=x]')"), "text became markup")
 
 
 class Disks(AtThePage):
@@ -562,7 +504,7 @@ class Readme(AtThePage):
         self.browser.open(self.url, *SIZES["wide"])
         leader, (other, *_) = self.is_well()
         self.cell(other, self.cairn("put", "color", "green", "--json").json["slot"], "decided")
-        self.crash_in_a_write(leader, "after")
+        self.crash_in_a_write(leader)
         self.happened("leads now")
         self.cell(other, self.cairn("put", "color", "gold", "--json").json["slot"], "decided")
         self.select(self.leader())

@@ -1,11 +1,14 @@
 // The logic of the grid of disks and of the timeline. page_test.py runs this beside a copy of the page.
 
 import assert from 'assert';
+import { labelOf } from './dom.js';
 import { Recording } from './recording.js';
 import { captionOf, gridOf } from './rows.js';
-import { isShown, LANDMARKS, stepsOf } from './steps.js';
+import { stateAt } from './replay.js';
+import { Scene } from './scene.js';
+import { isRecorded, LANDMARKS, landmarkIn, stepsOf } from './steps.js';
 
-const sync = (node, ballot, accepted, slot) => [[node, { verb: 'synced', ballot, accepted, slot }]];
+const sync = (node, ballot, accepted, slot, decided = 3) => [[node, { verb: 'synced', ballot, accepted, slot, decided }]];
 const send = (from, receivers, verb, fields, deaf = 0) => [
   ...receivers.map((to) => [from, { verb, to, ...fields }]),
   ...receivers.filter((to) => to !== deaf).map((to) => [to, { verb: 'received', message: verb, from, ...fields }])];
@@ -22,14 +25,39 @@ const LESSON = [
   send(3, [1], 'Fetch', { first: 4, slot: 5 }), send(1, [3], 'Blocks', { first: 4, slot: 5, count: 2 }),
 ].flat();
 
-function play(script, skew = () => 0) {
-  const recording = new Recording(isShown);
+const STATUS = [1, 2, 3].map((id) => [id, { verb: 'status', role: id === 3 ? 'leader' : 'follower', promised: '9.3', accepted: '9.3', decided: 3, tip: 3 }]);
+
+// Only leader 3 has slot 4 when it crashes. Node 2 decides another block there, and node 3 returns.
+const LOSS = [
+  STATUS, sync(3, '9.3', '9.3', 4), [[3, { verb: 'crash', when: 'after sync' }]],
+  sync(2, '10.2', '9.3', 3), send(2, [1], 'Prepare', { ballot: '10.2' }),
+  sync(1, '10.2', '9.3', 3), send(1, [2], 'Promise', { ballot: '10.2', accepted: '9.3', slot: 3 }),
+  send(2, [1], 'AcceptSync', { ballot: '10.2', slot: 3 }), sync(2, '10.2', '10.2', 3), sync(1, '10.2', '10.2', 3),
+  send(2, [1], 'Accept', { ballot: '10.2', slot: 4 }), sync(2, '10.2', '10.2', 4),
+  sync(1, '10.2', '10.2', 4), send(1, [2], 'Accepted', { ballot: '10.2', slot: 4 }),
+  [[2, { verb: 'decided', ballot: '10.2', first: 4, slot: 4, by: [1, 2] }]], sync(2, '10.2', '10.2', 4, 4),
+  [[3, { verb: 'start', same_disk: true }]], [1, 2, 3].flatMap(() => send(3, [2], 'Behind', { ballot: '10.2', slot: 3 })),
+  send(2, [3], 'AcceptSync', { ballot: '10.2', slot: 4, count: 1 }), sync(3, '10.2', '10.2', 4, 4),
+].flat();
+
+const put = (key, value) => ({ slot: 4, hash: key, requests: [{ op: 'put', key: `"${key}"`, value: `"${value}"` }] });
+
+function play(script, skew = () => 0, limit = undefined) {
+  const recording = new Recording(isRecorded, limit);
   for (const id of [1, 2, 3]) {
     recording.take(id, null, script.flatMap(([node, event], i) => (node === id ? [{ ...event, time: 1e9 + 100 * i + skew(id) }] : []))
       .map((event, i) => ({ ...event, number: i + 1 })));
   }
-  return stepsOf(recording.ordered(), () => 'put "pay"').steps;
+  const isLoss = script.some(([, { verb }]) => verb === 'start');
+  const { steps, events, origins } = stepsOf(recording.ordered(), {
+    voters: 3, chain: new Map([[4, isLoss ? put('tip', 5) : put('pay', 100)]]), undecided: new Map(isLoss ? [['9.3/4', put('pay', 100)]] : []) });
+  return steps.map((step) => Object.assign(step, { scene: new Scene(stateAt(events, step), { ids: [1, 2, 3], voters: 3, origins }, step) }));
 }
+/** Returns each node's promise and its cell of slot 4. */
+const disksAt = ({ scene }) => scene.grid(4).rows.map(({ facts, cells }) => {
+  const { state, block, variant } = cells.find(({ slot }) => slot === 4);
+  return [facts?.promised ?? '?', state, block && labelOf(block), variant && 'rival'].filter(Boolean).join(' ');
+});
 const sentences = (steps, landmark) => steps.filter(LANDMARKS[landmark]).map(({ sentence }) => sentence).join('\n');
 
 const TESTS = {
@@ -40,15 +68,74 @@ const TESTS = {
         ['sync', 'Accepted', 'sync', 'Promise', 'sync', 'Accepted', 'Blocks']);
       assert.ok(steps.flatMap(({ messages }) => messages).every(({ end, arrival }) => !arrival || arrival.x > end));
       assert.match(sentences(steps, 'Election'), /^Node 2 .* nodes 1 and 3 to promise ballot 10.2; no arrival at node 3 is recorded.$/);
-      assert.match(sentences(steps, 'Surviving write'), /^Slot 4 \(put "pay"\) survived.* and node 1 had synced.*$/);
+      assert.match(sentences(steps, 'Surviving write'), /^Slot 4 \(pay=100\) survived.* and node 1 had synced.*$/);
       assert.match(sentences(steps, 'Catch-up'), /^Node 1 sends node 3 the decided slots 4 to 5/);
     }
+  },
+
+  aStepShowsNothingThatComesLater() {
+    const steps = play([...STATUS, ...LESSON]);
+    const prepare = steps[landmarkIn(steps, 'Election')];
+    assert.deepStrictEqual(disksAt(steps[0]), ['9.3 empty', '9.3 empty', '9.3 empty']);
+    assert.strictEqual(steps[0].scene.headline().words, 'Node 3 leads.');
+    assert.deepStrictEqual(disksAt(prepare).slice(1), ['10.2 empty', '9.3 accepted pay=100']);
+    assert.strictEqual(prepare.scene.headline().words, 'Node 2 asks for promises; node 3 is down.');
+    assert.deepStrictEqual(disksAt(steps[landmarkIn(steps, 'Surviving write')]), ['10.2 accepted pay=100', '10.2 decided pay=100', '9.3 accepted pay=100']);
+    assert.deepStrictEqual(steps.filter(({ node }) => node < 0).map(({ label }) => label), ['pay=100', 'no ack']);
+
+    const later = play([...STATUS, ...LESSON, [2, { verb: 'crash', when: 'failProcess' }]]);
+    assert.strictEqual(landmarkIn(later, 'Surviving write'), -1, 'the write belongs to an older crash');
+    const stopped = play([...STATUS, ...LESSON, ...[1, 2, 3].map((id) => [id, { verb: 'silent' }])]);
+    assert.deepStrictEqual(['Crash', 'Surviving write'].map((name) => stopped[landmarkIn(stopped, name)].verb), ['crash', 'decided']);
+  },
+
+  aLostWrite() {
+    const steps = play(LOSS);
+    assert.strictEqual(landmarkIn(steps, 'Surviving write'), -1);
+    assert.deepStrictEqual(steps.filter(({ style }) => ['client', 'unanswered'].includes(style)).map(({ label }) => label), ['pay=100', 'no ack', 'tip=5', 'ok']);
+    assert.strictEqual(disksAt(steps[landmarkIn(steps, 'Restart')])[2], '9.3 accepted pay=100 rival');
+    assert.match(sentences(steps, 'Lost write'), /^Node 3 replaces its block in slot 4 \(pay=100\) with the leader's \(tip=5\).* breaks no promise/);
+    assert.strictEqual(disksAt(steps[landmarkIn(steps, 'Lost write')])[2], '10.2 decided tip=5');
+    assert.strictEqual(steps.filter(({ verb }) => verb === 'Behind').length, 1, 'a burst is one step');
+    assert.strictEqual(steps.filter(({ node, verb }) => node === 2 && verb === 'synced').length, 3, 'the idle sync is hidden');
+  },
+
+  aGapHidesTheStateUntilTheNextSync() {
+    const at = LOSS.findIndex(([, { verb }]) => verb === 'crash');
+    const steps = play(Object.assign([...LOSS], { [at]: [3, { verb: 'gap' }] }));
+    const gap = steps.find(({ verb }) => verb === 'gap');
+    assert.strictEqual(disksAt(gap)[2], '? unknown');
+    assert.match(gap.scene.headline().reason, /does not show the state of node 3/);
+    assert.match(sentences(steps, 'Restart'), /does not show what its disk holds/);
+    assert.deepStrictEqual([sentences(steps, 'Lost write'), steps.filter(({ verb }) => verb === 'NoAck')], ['', []]);
+    assert.strictEqual(disksAt(steps.at(-1))[2], '10.2 decided tip=5');
+  },
+
+  aPageThatOpensLateTakesTheStateFromTheStatus() {
+    const recording = new Recording(isRecorded);
+    const status = { role: 'leader', promised: '9.1', accepted: '9.1', decided: 3, tip: 3, links: { 2: 'cut' } };
+    recording.take(1, { time: 1, tip: 0 }, [{ verb: 'gap', number: 1, time: 1e9 }]);
+    [1, 2].forEach(() => recording.takeStatus(1, status));
+    recording.take(1, null, [{ verb: 'Accept', to: 2, cut: true, ballot: '9.1', slot: 4, number: 2, time: 2e9 }]);
+    const { steps, events, origins } = stepsOf(recording.ordered(), { voters: 2, chain: new Map(), undecided: new Map() });
+    const at = (verb) => steps.filter((step) => step.verb === verb).map((step) => new Scene(stateAt(events, step), { ids: [1, 2], voters: 2, origins }, step))[0];
+    assert.deepStrictEqual([at('gap').node(1).disk, at('Request').node(1).disk.tip, at('Request').link(1, 2)], [null, 3, 'cut']);
+  },
+
+  droppedEventsStillGiveTheState() {
+    const [all, last] = [play(LOSS), play(LOSS, () => 0, 4)];
+    assert.ok(last.length < 5);
+    assert.deepStrictEqual(disksAt(last.at(-1)).map((disk) => disk.split(' ')[0]), disksAt(all.at(-1)).map((disk) => disk.split(' ')[0]));
+  },
+
+  invisibleCharactersAreEscaped() {
+    assert.strictEqual(labelOf(put('a\u202eb', '</script>')), 'a\\u{202e}b=</script>');
   },
 
   anyEventMayBeMissing() {
     LESSON.forEach(([node, lost], i) => {
       const steps = play(Object.assign([...LESSON], { [i]: [node, { verb: 'gap' }] }));
-      steps.forEach(({ label, sentence, x }) => assert.doesNotMatch(`${x} ${label} ${sentence}`, /undefined|null|false|NaN| {2}|\. /));
+      steps.forEach(({ label, sentence, x }) => assert.doesNotMatch(`${x} ${label} ${sentence}`, /undefined|null|false|NaN| {2}|\. (?![A-Z])/));
       assert.strictEqual(steps.filter(({ label }) => label === 'gap').length, 1);
       if (lost.message === 'Promise') {
         assert.strictEqual(sentences(steps, 'Surviving write'), '', 'nothing is guessed');
@@ -57,7 +144,7 @@ const TESTS = {
   },
 
   repeatsGapsRestartsAndTheBound() {
-    const recording = new Recording(isShown);
+    const recording = new Recording(isRecorded, 900);
     const syncs = (...numbers) => numbers.map((number) => ({ verb: 'synced', number, time: 10 + number }));
     recording.take(1, { time: 1, tip: 0 }, syncs(1, 2));
     recording.take(1, { time: 1, tip: 0 }, syncs(1, 2, 5));
@@ -66,7 +153,7 @@ const TESTS = {
     recording.take(2, undefined, [{ verb: 'Accept', to: 1, time: 22 }]);  // An older release sends no more than this.
     assert.strictEqual(recording.ordered().map(({ verb }) => verb).join(' '), 'start synced synced gap synced silent start replay crash gap');
     recording.take(3, null, syncs(...Array(5000).keys()));
-    assert.strictEqual(recording.ordered().length, 900);
+    assert.strictEqual(recording.ordered().filter(({ isDropped }) => !isDropped).length, 900);
   },
 
   theGrid() {

@@ -4,8 +4,10 @@
 import { legacyFaultsOf } from './legacy.js';
 import { Recording } from './recording.js';
 import { eventsOf, request } from './request.js';
+import { captionOf, gridOf, summaryOf } from './rows.js';
+import { headline } from './sentences.js';
 import { assess, badgeOf, linkName } from './state.js';
-import { isShown } from './steps.js';
+import { isRecorded } from './steps.js';
 
 const SILENT_MS = 1600;
 const STATUS_MS = 2000;
@@ -19,7 +21,7 @@ const KEPT_LINES = 100;
 export class Cluster extends EventTarget {
   nodes = new Map();
   blocks = new Map();
-  recording = new Recording(isShown);
+  recording = new Recording(isRecorded);
   name = '';
   dev = null;
   allowFaults = false;
@@ -108,6 +110,10 @@ export class Cluster extends EventTarget {
     const directory = await request(`${this.dev}/disk?node=${node.id}`, { optional: true }).then(answer)
       .catch(({ error, message }) => (error === 'usage' ? { problems: [message] } : null));
     node.directory = heard === node.heard ? directory : null;
+    if (node.directory?.blocks) {
+      node.directory.blocks = node.directory.blocks.map(summaryOf);
+      this.recording.takeUndecided(node.directory.accepted, node.directory.blocks.filter(({ decided, hash }) => hash && !decided));
+    }
     // Each read starts a process, so a slow read is repeated rarely.
     node.nextRead = heard === node.heard ? Date.now() + Math.max(node.directory ? DIRECTORY_MS : 0, 20 * (Date.now() - began)) : 0;
     this.change();
@@ -159,6 +165,9 @@ export class Cluster extends EventTarget {
       for await (const event of eventsOf(reply)) {
         node.streamed = Date.now();
         this.hear(node, event);
+        if (event.node.reachable) {
+          this.recording.takeStatus(node.id, event.node);
+        }
       }
     } catch {
       // The next poll shows whether the node is down.
@@ -184,6 +193,9 @@ export class Cluster extends EventTarget {
       return;
     }
     node.undecided = event.undecided ?? (node.now?.tip_hash === event.node.tip_hash ? node.undecided : []);
+    if (node.undecided?.length > 0 && node.undecided.at(-1).hash === event.node.tip_hash) {
+      this.recording.takeUndecided(event.node.accepted, node.undecided);
+    }
     event.node.faults ??= legacyFaultsOf(event.node.notes);
     Object.assign(node, { now: event.node, directory: null, nextRead: 0 });
     node.heard = Date.now();
@@ -240,8 +252,10 @@ export class Cluster extends EventTarget {
 
   /** The members, and the other nodes while they run or are still needed. */
   get all() { return [...this.nodes.values()].filter((node) => node.role || node.up || node.leaves).sort((a, b) => a.id - b.id); }
+  get ids() { return this.all.map(({ id }) => id); }
   get members() { return this.all.filter((node) => node.role); }
   get voters() { return this.all.filter((node) => node.role === 'voter'); }
+  get voterCount() { return this.voters.length; }
   get up() { return this.all.filter((node) => node.up); }
   get quorum() { return Math.floor(this.voters.length / 2) + 1; }
   /** The leader with a majority, if there is one. */
@@ -251,8 +265,12 @@ export class Cluster extends EventTarget {
   /** A node to ask: the leader, or any that answers. */
   get voice() { return this.leader ?? this.up.find((node) => node.now.quorum) ?? this.up.find((node) => node.role) ?? this.up[0] ?? null; }
 
+  // The headline, the ring and the grid of disks call these five, here or on a scene (scene.js).
+  headline() { return headline(this.state); }
+  grid(width) { return gridOf(this.all, this.blocks, width); }
+  caption(grid, selected) { return captionOf(grid, selected); }
   /** 'up', 'cut' or 'silent'. */
-  link(a, b) { return this.state.links.get(linkName(a.id, b.id)) ?? 'silent'; }
+  link(a, b) { return this.state.links.get(linkName(a, b)) ?? 'silent'; }
   badge(id) {
     return this.known ? badgeOf(this.state.nodes.find((node) => node.id === id) ?? {}, this.state) : { word: 'connecting', kind: 'away' };
   }

@@ -1,45 +1,48 @@
-// Draws the grid of disks that rows.js computes.
+// Draws the grid of disks, for the present (rows.js) or for a step (scene.js).
 
-import { $, count, h, nameOf, put } from './dom.js';
-import { captionOf, gridOf } from './rows.js';
+import { $, count, h, labelOf, put, rem } from './dom.js';
 
 const MOST_SLOTS = 8;
-const LABELS_PX = 190;
-const CELL_PX = 47;
+const [LABELS_REM, CELL_REM] = [14, 5.2];
 
 export class Disks {
-  constructor(cluster) {
-    this.cluster = cluster;
+  constructor() {
     new ResizeObserver(() => this.update()).observe($('disks'));
+    $('hashes').onchange = () => this.update();
   }
 
-  update(selected = this.selected) {
-    this.selected = selected;
-    const { all, blocks } = this.cluster;
-    const width = Math.min(Math.max(Math.floor(($('grid').clientWidth - LABELS_PX) / CELL_PX), 3), MOST_SLOTS);
-    const grid = gridOf(all, blocks, width);
+  /** `view` is the cluster or a scene. */
+  update(view = this.view, selected = this.selected) {
+    Object.assign(this, { view, selected });
+    if (!view) {
+      return;
+    }
+    const grid = view.grid(Math.min(Math.max(Math.floor(($('grid').clientWidth / rem() - LABELS_REM) / CELL_REM), 2), MOST_SLOTS));
     const table = h('table', {},
       h('tr', {}, ['node', 'promised', 'accepted'].map((name) => h('th', { scope: 'col', class: 'label' }, name)),
-        grid.shown.map((slot, i) => h('th', { scope: 'col', title: `slot ${count(slot)}` },
-          slot > 99999 ? `…${String(slot).slice(-3)}` : `${i === 0 && slot < 100 ? 'slot ' : ''}${slot}`))),
+        grid.shown.map((slot) => h('th', { scope: 'col', title: `slot ${count(slot)}` }, slot > 99999 ? `…${String(slot).slice(-3)}` : `slot ${slot}`))),
       grid.rows.map((row) => this.row(row)));
     // Replacing an unchanged table would close its tooltips.
     if (!table.isEqualNode($('grid').firstChild)) {
       put($('grid'), table);
     }
-    $('caption').textContent = captionOf(grid, selected);
+    $('caption').textContent = view.caption(grid, selected);
   }
 
-  row({ id, source, facts, cells }) {
-    const { word } = this.cluster.badge(id);
-    return h('tr', { 'data-node': id, 'data-source': source },
-      h('th', { scope: 'row', title: `As its ${source === 'node' ? 'status' : source} shows` },
+  row({ id, acts, source, facts, cells }) {
+    const { word } = this.view.badge(id);
+    const isBehind = facts?.tip < cells[0].slot - 1;
+    return h('tr', { 'data-node': id, 'data-source': source, class: acts && 'acts' },
+      h('th', { scope: 'row', title: source !== 'node' && `As its ${source} shows` },
         h('b', {}, id), ['leader', 'down'].includes(word) && h('span', { class: word }, ` ${word}`)),
-      [facts?.promised, facts?.accepted].map((ballot) => h('td', {}, ballot ?? '–')),
-      cells.map(({ slot, state, block, variant }) => {
-        const title = `Slot ${count(slot)}: ${state}${block?.requests ? `, ${nameOf(block)}` : ''}${variant ? ', competes with another block' : ''}`;
-        return h('td', {}, h('code', { class: `cell ${state}${variant ? ' rival' : ''}`, 'data-slot': slot, role: 'img', title },
-          block ? `${variant ? '≠' : ''}${block.hash.slice(0, variant ? 3 : 4)}` : { unknown: '?', empty: '·', pruned: '–' }[state]));
-      }));
+      [facts?.promised, facts?.accepted].map((ballot) => h('td', {}, ballot ?? (facts ? '–' : '?'))),
+      isBehind ? h('td', { colspan: cells.length, class: 'behind' }, `← its log ends at slot ${count(facts.tip)}`) : cells.map(drawCell));
   }
+}
+
+function drawCell({ slot, state, block, variant }) {
+  const label = block?.requests && labelOf(block);
+  const title = [`Slot ${count(slot)}: ${state}`, label, block && `hash ${block.hash.slice(0, 12)}`, variant && 'competes with another block'].filter(Boolean).join(', ');
+  const content = block ? ($('hashes').checked || !label ? block.hash.slice(0, 6) : label) : { unknown: '?', empty: '·', pruned: '–' }[state] ?? 'block';
+  return h('td', {}, h('span', { class: `cell ${state}${variant ? ' rival' : ''}`, 'data-slot': slot, role: 'img', title }, variant ? '≠ ' : '', content));
 }

@@ -27,6 +27,8 @@ export const svg = (tag, properties, ...children) =>
 export const put = (element, ...children) => element.replaceChildren(...flat(children));
 
 export const $ = (id) => document.getElementById(id);
+/** Returns the size of the text in pixels, which follows the window. */
+export const rem = () => parseFloat(getComputedStyle(document.documentElement).fontSize);
 
 export const count = (number) => number.toLocaleString('en');
 export const plural = (number, word) => `${count(number)} ${word}${number === 1 ? '' : 's'}`;
@@ -61,9 +63,19 @@ export const listed = (words) => (words.length > 1 ? `${words.slice(0, -1).join(
 export const nodes = (ids) => `node${ids.length === 1 ? '' : 's'} ${listed(ids)}`;
 /** "slot 4", "slots 4 to 6" */
 export const slots = (first, last) => (first === last ? `slot ${count(last)}` : `slots ${count(first)} to ${count(last)}`);
+/** Escapes invisible characters such as U+202E, which would reorder the text around a key. */
+const visible = (text) => text.replace(/[\p{Cf}\p{Zl}\p{Zp}]/gu, (letter) => `\\u{${letter.codePointAt(0).toString(16)}}`);
 /** Names the summary of a block by its first request: 'put "color"'. */
 export const nameOf = ({ requests: [first] }) =>
-  (!first ? 'no request' : first.may_put ? `put ${first.may_put}` : first.key === '""' ? first.op : `${first.op} ${first.key}`);
+  visible(!first ? 'no request' : first.may_put ? `put ${first.may_put}` : first.key === '""' ? first.op : `${first.op} ${first.key}`);
+/** Returns a shorter name with the value: 'pay=100', 'del pay'. */
+export function labelOf({ requests: [first], count: all }) {
+  const bare = (quoted) => quoted.replace(/^"(.+)"$/s, '$1');
+  const label = !first ? 'empty' : first.value ? `${bare(first.may_put ?? first.key)}=${bare(first.value)}`
+    : first.key === '""' ? first.op : `${first.op} ${bare(first.key)}`;
+  return visible(all > 1 ? `${label} +${all - 1}` : label);
+}
+export const shortened = (text, length) => ([...text].length > length ? `${[...text].slice(0, length - 1).join('')}…` : text);
 
 export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 

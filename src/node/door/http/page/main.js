@@ -5,6 +5,8 @@ import { Cluster } from './cluster.js';
 import { Story } from './story.js';
 import { Ring } from './ring.js';
 import { Disks } from './disks.js';
+import { showHeadline } from './headline.js';
+import { offerSaving } from './save.js';
 import { Timeline } from './timeline.js';
 import { Members } from './members.js';
 import { NodePanel } from './node.js';
@@ -13,40 +15,56 @@ import { Keys } from './keys.js';
 import { WriteForm } from './write.js';
 import { Charts } from './charts.js';
 
+const REDRAW_MS = 400;
+
 const cluster = new Cluster();
 const story = new Story(cluster);
 const members = new Members(cluster);
 const panel = new NodePanel(cluster, members);
 const form = new WriteForm(cluster);
-const disks = new Disks(cluster);
+const disks = new Disks();
 let selected = 0;
+let scene = null;  // the state at the timeline's step; null: the present
 
-const ring = new Ring(cluster, {
+const timeline = new Timeline(cluster, (shown, time) => {
+  scene = shown;
+  $('pause').textContent = scene ? 'Go live' : 'Pause';
+  story.showUntil(time);
+  update();
+});
+$('pause').onclick = () => (scene ? timeline.goLive() : timeline.go(Infinity));
+// Writes and faults act on the present, so the page returns there to show their effect.
+$('controls').addEventListener('click', (event) => event.target.closest('button') && timeline.goLive());
+
+const ring = new Ring({
   select(id) {
     selected = id;
     update();
   },
-  act: {
-    /** Either end can be told. */
-    async link(a, b, mend) {
-      const path = `/fault?do=${mend ? 'fixLink' : 'failLink'}&a=${a.id}&b=${b.id}`;
-      try {
-        await cluster.ask(path, { method: 'POST' }, a.up ? a : b);
-      } catch (error) {
-        $('hint').textContent = error.message;
-      }
-    },
-  },
 });
+
+/** Either end of the link can cut or restore it. */
+async function toggleLink(a, b) {
+  const path = `/fault?do=${cluster.link(a, b) === 'cut' ? 'fixLink' : 'failLink'}&a=${a}&b=${b}`;
+  timeline.goLive();
+  try {
+    await cluster.ask(path, { method: 'POST' }, cluster.nodes.get(cluster.nodes.get(a).up ? a : b));
+  } catch (error) {
+    $('hint').textContent = error.message;
+  }
+}
 
 function update() {
   if (!cluster.all.some((node) => node.id === selected)) {
     selected = cluster.leader?.id ?? 0;
   }
   const shown = selected || cluster.all[0]?.id;
-  ring.build();
-  ring.update(shown);
-  disks.update(shown);
+  const view = scene ?? cluster;
+  if (cluster.known) {
+    showHeadline(view.headline(), Boolean(scene));
+  }
+  ring.update(view, shown);
+  disks.update(view, shown);
   story.update();
   members.update();
   form.update();
@@ -72,8 +90,10 @@ document.addEventListener('securitypolicyviolation', async ({ blockedURI }) => {
 
 await cluster.begin();
 $('name').textContent = cluster.name;
+ring.toggle = cluster.allowFaults && toggleLink;
 ring.hint();
-new Timeline(cluster);
+offerSaving(cluster);
+setInterval(() => document.hidden || timeline.load(), REDRAW_MS);
 new Charts(cluster);
 for (let known = false; !known;) {
   try {

@@ -4,6 +4,16 @@
 import { count, listed, nodes, plural } from './dom.js';
 import { clause, idsOf, isCutOff, linksAre, network, outlook, safety, sentence, text } from './sentences.js';
 
+const FAULTS = {
+  delay: 'Its messages are delayed.',
+  hold_accepted: 'It holds back each Accepted.',
+  hold_promise: 'It holds back each Promise.',
+  hold_decided: 'It hides new decisions from the other nodes.',
+  crash_before: 'It will crash before its next sync.',
+  crash_after: 'It will crash after its next sync.',
+  slow_disk: 'Its syncs take longer.',
+};
+
 const event = (words, why, kind) => ({ words, why, kind });
 
 /** Each node's place in the table, as pairs. */
@@ -72,7 +82,7 @@ function nodeNews(was, node, old, now) {
       node.now.lost === 0 && ['has all of its blocks again.', '']),
     turn((each) => each.work === 'catches up', ['is catching up.', `It has ${count(node.now.applied)} of ${count(node.now.goal)} blocks.`],
       !node.work && node.reach === 'direct' && ['has caught up.', '']),
-    ...node.faults.filter((fault) => !from.faults.includes(fault)).map((fault) => say('has an injected fault.', text(`It reports: ${fault}.`, outlook(now)), 'bad')),
+    ...node.faults.filter((fault) => !from.faults.includes(fault)).map((fault) => say('has an injected fault.', text(FAULTS[fault], outlook(now)), 'bad')),
     from.faults.length > 0 && node.faults.length === 0 && say('no longer has an injected fault.', outlook(now), 'good'),
   ];
 }

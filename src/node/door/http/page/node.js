@@ -103,13 +103,18 @@ export class NodePanel {
     const paused = state.word === 'paused';
     const full = this.isFull(now);
     const has = (...names) => names.some((name) => now.faults[name]);
-    const crash = (when) => up && (has(`crash_${when}`) ? ['Cancel the crash', `cairn fault crash ${id} off`, fault('crashOff')]
+    // A delayed Accept dies with the leader, so only the leader's own disk gets the block.
+    const loses = up && has('crash_after') && has('delay');
+    const both = (first, second, isCrash) => async () => { await fault(first)(); await fault(second, isCrash)(); };
+    const crash = (when) => up && (has(`crash_${when}`) && !loses ? ['Cancel the crash', `cairn fault crash ${id} off`, fault('crashOff')]
       : [`Crash ${when} sync`, `cairn fault crash ${id} ${when}`, fault(`crash${capital(when)}`, true)]);
     const common = [
       !up && ['Start it', `cairn ${this.cluster.dev ? 'dev start' : 'server'} ${id}`, this.cluster.dev && dev('start')],
       up && ['Kill it', `cairn fault failProcess ${id}`, fault('failProcess')],
       crash('before'),
       crash('after'),
+      loses ? ['Cancel the crash', `cairn fault crash ${id} off\ncairn fault delay ${id} 0`, both('crashOff', 'delay&ms=0')]
+        : state.word === 'leader' && this.cluster.voters.length > 2 && ['Lose next write', `cairn fault delay ${id} 100\ncairn fault crash ${id} after`, both('delay&ms=100', 'crashAfter', true)],
       up && (has('hold_accepted', 'hold_promise', 'hold_decided') ? ['Release its votes', `cairn fault release ${id}`, fault('release')]
         : ['Hold its votes', `cairn fault hold ${id} accepted`, fault('holdAccepted')]),
     ];

@@ -1,6 +1,6 @@
 // The rows of the grid of disks: which block each node holds in each recent slot. Pure.
 
-import { count, listed, nodes, slots } from './dom.js';
+import { count, listed, nodes, shortened, shown, slots } from './dom.js';
 
 /**
  * Returns the `width` newest slots and a row for each node of cluster.js. `chain` maps slots to decided blocks.
@@ -14,14 +14,21 @@ export function gridOf(all, chain, width) {
       problem: up ? null : directory?.problems[0], cells: [] };
   });
   const first = Math.max(1, ...rows.map(({ facts }) => (facts?.tip ?? 0) - width + 1));
-  const shown = Array.from({ length: width }, (_, i) => first + i);
-  for (const slot of shown) {
+  const columns = Array.from({ length: width }, (_, i) => first + i);
+  for (const slot of columns) {
     const cells = rows.map((row) => cellOf(row, slot, chain));
     const held = cells.filter(({ block }) => block).sort((a, b) => b.round - a.round).map(({ block }) => block);
     const hashes = [...new Set([chain.get(slot), ...held].filter(Boolean).map(({ hash }) => hash))];
     cells.forEach((cell, i) => rows[i].cells.push({ ...cell, slot, variant: Math.max(hashes.indexOf(cell.block?.hash), 0) }));
   }
-  return { shown, rows };
+  return { shown: columns, rows };
+}
+
+/** Gives a block of a stopped node's directory the `requests` of a summary. */
+export function summaryOf({ first_request: request, ...block }) {
+  const quoted = (bytes) => JSON.stringify(shortened(shown(bytes), 60));
+  const put = request?.op === 'put' ? { put: request.key, value: request.value } : request?.value?.then?.length === 1 && request.value.then[0];
+  return !request?.op ? block : { ...block, requests: [put?.put ? { op: 'put', key: quoted(put.put), value: quoted(put.value ?? '') } : { op: request.op, key: quoted(request.key) }] };
 }
 
 function cellOf({ source, facts, blocks }, slot, chain) {
@@ -33,7 +40,8 @@ function cellOf({ source, facts, blocks }, slot, chain) {
   if (source !== 'directory' && slot <= facts.applied) {
     return { state: 'decided', block: chain.get(slot), round };
   }
-  const block = blocks.find((each) => each.slot === slot && each.hash);
+  const stored = blocks.find((each) => each.slot === slot && each.hash);
+  const block = stored && stored.hash === chain.get(slot)?.hash ? chain.get(slot) : stored;
   return { state: !block ? 'unknown' : slot <= facts.decided ? 'decided' : 'accepted', block, round };
 }
 
@@ -54,5 +62,5 @@ export function captionOf({ rows }, selected) {
   const rivals = having(({ variant }) => variant > 0);
   const ballot = rows.find(({ facts }) => facts?.promised)?.facts.promised;
   return rivals.length > 0 ? `Only one block can be decided in a slot: ≠ marks a competing block at ${nodes(rivals)}.`
-    : `${ballot ? `Ballot ${ballot} is round ${ballot.replace('.', ' of node ')}. ` : ''}A block, shown by its hash, is decided once a majority has synced it and reported that to the leader.`;
+    : `${ballot ? `Ballot ${ballot} is round ${ballot.replace('.', ' of node ')}. ` : ''}A block is decided once a majority has synced it and reported that to the leader.`;
 }

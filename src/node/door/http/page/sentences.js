@@ -57,7 +57,7 @@ function troubles(state) {
     [(node) => isCutOff(node) && state.majority, 'is cut off', 'are cut off'],
     [(node) => node.forgot, 'waits to be readmitted', 'wait to be readmitted'],
     [(node) => node.forms, 'waits for the chain', 'wait for the chain'],
-    [(node) => node.reach === 'indirect', 'does not hear the leader', 'do not hear the leader'],
+    [(node) => node.reach === 'indirect', 'has lost contact with the leader', 'have lost contact with the leader'],
     [(node) => node.full, 'has a full disk', 'have full disks'],
     [(node) => node.work === 'repairs', 'is repairing its disk', 'are repairing their disks'],
     [(node) => node.work, 'is catching up', 'are catching up'],

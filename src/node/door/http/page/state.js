@@ -62,7 +62,7 @@ function describe({ id, role, joins, leaves, removed, up, hidden, now }, old) {
   const own = (live.members || []).find((member) => member.id === id);
   const isNew = Boolean(joins) || (role === 'voter' && live.role === 'learner' && Boolean(own) && own.role === 'learner');
   const forgot = role === 'voter' && !isNew && (up && !paused ? live.role === 'learner' : Boolean(old.forgot));
-  const faults = Object.keys(live.faults).filter((name) => name !== 'pause' && name !== 'full_disk').map((name) => live.faults[name]);
+  const faults = Object.keys(live.faults).filter((name) => name !== 'pause' && name !== 'full_disk');
   return {
     id, role, leaves, removed, up, now, paused, forgot, faults,
     joins: isNew,

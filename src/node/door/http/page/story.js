@@ -1,7 +1,6 @@
-// Shows the headline of sentences.js, and the events of news.js.
+// Lists the events of news.js.
 
 import { $, clock, h } from './dom.js';
-import { headline } from './sentences.js';
 import { gist, news, roleNews, rolesOf } from './news.js';
 
 const MOST_EVENTS = 60;
@@ -29,7 +28,7 @@ export class Story {
 
   tell(text, why = '', kind = '', time = Date.now()) {
     this.told = [...this.told, [text, why, kind, time]].slice(-MOST_EVENTS);
-    $('events').prepend(h('li', { class: kind },
+    $('events').prepend(h('li', { class: kind, 'data-time': time },
       h('time', {}, clock(time)), h('p', {}, text, why && h('small', {}, why))));
     while ($('events').children.length > MOST_EVENTS) {
       $('events').lastChild.remove();
@@ -41,7 +40,6 @@ export class Story {
     if (!known) {
       return;
     }
-    this.sayNow(headline(state));
     const seen = gist(state);
     if (!this.before) {
       this.tellAll(this.savedRoles ? roleNews(this.savedRoles, state) : [{
@@ -64,14 +62,12 @@ export class Story {
     this.before = this.cluster.state;
     this.lastLeader = this.before.leader || this.lastLeader;
     this.since = null;
+    this.showUntil(this.until);
   }
 
-  sayNow({ kind, words, reason }) {
-    if ($('situation').textContent !== words) {
-      $('situation').textContent = words;  // a screen reader says each change
-    }
-    $('situation').className = kind;
-    $('reason').textContent = reason;
-    document.title = `${{ good: '', busy: '… ', bad: '! ' }[kind]}${words.replace(/\.$/, '')} – cairn`;
+  /** Hides the events after a step of the timeline. */
+  showUntil(time = Infinity) {
+    this.until = time;
+    [...$('events').children].forEach((item) => { item.hidden = Number(item.dataset.time) > time; });
   }
 }

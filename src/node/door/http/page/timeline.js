@@ -1,40 +1,44 @@
-// Draws the steps of steps.js, a lane for each node, and lets the viewer pause and walk through them.
+// Draws the steps of steps.js, with a lane for the client and for each node, and lets the viewer walk through them.
 
-import { $, clock, duration, h, nameOf, put, svg } from './dom.js';
-import { FLIGHT, LANDMARKS, stepsOf } from './steps.js';
+import { CLIENT } from './clients.js';
+import { $, clock, duration, h, put, rem, svg } from './dom.js';
+import { stateAt } from './replay.js';
+import { Scene } from './scene.js';
+import { FLIGHT, LANDMARKS, landmarkIn, stepsOf } from './steps.js';
 
-const REDRAW_MS = 400;
-const [TOP, LANE, MARK] = [14, 35, 19];  // Heights in pixels; page.css has the first two as well.
+const PLAY_MS = 2000;
+// The drawing scales with the text: one rem has this many of its units. page.css has TOP and LANE in rem.
+const UNITS_PER_REM = 14;
+const [TOP, LANE, MARK] = [14, 26.25, 18];
 
 export class Timeline {
-  constructor(cluster) {
-    Object.assign(this, { cluster, steps: [], at: -1, paused: false });
-    $('pause').onclick = () => {
-      this.paused = !this.paused;
-      this.show(this.steps.length - 1);
-    };
+  /** `source` has `recording`, `blocks`, `ids` and `voterCount`. `onStep` gets each step's scene and time, or null for the present. */
+  constructor(source, onStep) {
+    Object.assign(this, { source, onStep, steps: [], at: -1, paused: false, player: null });
     $('back').onclick = () => this.go(this.at - 1);
     $('next').onclick = () => this.go(this.at + 1);
-    $('timeline').onkeydown = (event) => {
-      const to = { ArrowLeft: this.at - 1, ArrowRight: this.at + 1, Home: 0, End: Infinity }[event.key];
-      if (to !== undefined && !event.altKey) {
+    $('play').onclick = () => (this.player ? this.go(this.at) : this.play());
+    document.addEventListener('keydown', (event) => {
+      const ends = event.target.closest('#timeline') && { Home: 0, End: Infinity };
+      const to = { ArrowLeft: this.at - 1, ArrowRight: this.at + 1, ...ends }[event.key];
+      if (to !== undefined && !event.altKey && !event.metaKey && !event.target.closest('input:not([type=checkbox]), select, textarea, dialog, #blocks')) {
         event.preventDefault();
         this.go(to);
       }
-    };
+    });
     put($('landmarks'), Object.keys(LANDMARKS).map((name) =>
       h('button', { class: 'quiet', 'data-does': name, hidden: true, onclick: () => this.jump(name) }, name)));
-    new ResizeObserver(() => this.show(this.at)).observe($('lanes'));
-    setInterval(() => document.hidden || this.update(), REDRAW_MS);
+    new ResizeObserver(() => this.scroll()).observe($('lanes'));
   }
 
-  /** The recording goes on during a pause, so the viewer can jump to what has happened since. */
-  update() {
-    const { recording, blocks } = this.cluster;
-    if (recording.added !== this.added) {
-      this.added = recording.added;
-      this.newest = stepsOf(recording.ordered(), (slot) => blocks.has(slot) && nameOf(blocks.get(slot)));
-      [...$('landmarks').children].forEach((button) => { button.hidden = !this.newest.steps.some(LANDMARKS[button.dataset.does]); });
+  /** Takes what was recorded since the last call. A paused timeline stands still, but can jump to the new steps. */
+  load() {
+    const { recording, blocks, voterCount, ids } = this.source;
+    const version = [recording.added, recording.undecided.size, blocks.size, ids].join();
+    if (version !== this.version) {
+      this.version = version;
+      this.newest = stepsOf(recording.ordered(), { voters: voterCount, chain: new Map(blocks), undecided: recording.undecided });
+      [...$('landmarks').children].forEach((button) => { button.hidden = landmarkIn(this.newest.steps, button.dataset.does) < 0; });
     }
     if (!this.paused && this.steps !== this.newest.steps) {
       this.draw(this.newest);
@@ -42,33 +46,61 @@ export class Timeline {
     }
   }
 
+  goLive() {
+    this.stop();
+    this.paused = false;
+    this.onStep(null);
+    this.load();
+    this.show(this.steps.length - 1);
+  }
+
   jump(name) {
     this.draw(this.newest);
-    this.go(this.steps.findLastIndex(LANDMARKS[name]));
-    // What explains a surviving write comes before it.
-    const { end, survived } = this.steps[this.at];
-    $('lanes').scrollLeft = end - $('lanes').clientWidth * (survived ? 0.98 : 0.5);
+    this.go(landmarkIn(this.steps, name));
+    // The steps that explain the fate of a write come before it.
+    const { end, survived, lost } = this.steps[this.at];
+    $('lanes').scrollLeft = end * rem() / UNITS_PER_REM - $('lanes').clientWidth * (survived || lost ? 0.85 : 0.5);
   }
 
   go(index) {
-    this.paused = true;
+    this.stop();
+    this.paused = this.steps.length > 0;
     this.show(Math.min(Math.max(index, 0), this.steps.length - 1));
   }
 
-  draw({ steps, pauses, width }) {
-    const ids = [...new Set([...this.cluster.all.map(({ id }) => id), ...steps.flatMap(({ node, messages }) => [node, ...messages.map(({ to }) => to)])])].sort();
-    const y = (id) => TOP + LANE * (ids.indexOf(id) + 0.5);
-    const height = TOP + LANE * ids.length;
-    this.steps = steps;
-    this.arrows = steps.map((step) => svg('g', { class: step.style }, step.messages.map((message) => arrow(message, y))));
+  /** From the last step, it plays the last crash again, beginning with the write that was under way. */
+  play() {
+    const crash = landmarkIn(this.steps, 'Crash');
+    const request = this.steps.findLastIndex(({ verb }, i) => verb === 'Request' && i < crash);
+    const isOpen = request >= 0 && this.steps.some(({ cause }) => cause === this.steps[crash]);
+    this.go(this.at < this.steps.length - 1 ? this.at + 1 : isOpen ? request : crash);
+    if (this.at < this.steps.length - 1) {
+      this.player = setTimeout(() => this.play(), PLAY_MS);
+      $('play').textContent = 'Stop';
+    }
+  }
+
+  stop() {
+    clearTimeout(this.player);
+    this.player = null;
+    $('play').textContent = 'Play';
+  }
+
+  draw({ steps, events, origins, pauses, width }) {
+    const ids = [...new Set([...this.source.ids, ...steps.flatMap(({ node, messages }) => [node, ...messages.map(({ to }) => to)])])].filter((id) => id !== CLIENT).sort();
+    const lanes = [CLIENT, ...ids];
+    const y = (id) => TOP + LANE * (lanes.indexOf(id) + 0.5);
+    const height = TOP + LANE * lanes.length;
+    Object.assign(this, { steps, events, context: { ids, origins, voters: this.source.voterCount } });
+    this.arrows = steps.map((step) => svg('g', { class: step.style }, bundled(step.messages).map((message) => arrow(message, y))));
     this.marks = steps.map(({ node, x, end, style, label, to }, i) => svg('g', { class: `step ${style}`, 'data-node': node, onclick: () => this.go(i) },
       svg('rect', { x, y: y(node) - MARK / 2, width: end - x, height: MARK, rx: to ? MARK / 2 : 2 }),
       svg('text', { x: (x + end) / 2, y: y(node) + 4 }, label)));
     const outages = steps.filter(LANDMARKS.Crash).map(({ node, end }) => svg('line', {
       class: 'outage', x1: end, x2: steps.find((step) => step.node === node && step.x > end)?.x ?? '100%', y1: y(node), y2: y(node) }));
-    put($('names'), ids.map((id) => h('li', {}, `node ${id}`)));
-    put($('lanes'), svg('svg', { width, height, 'aria-hidden': 'true' },
-      ids.map((id) => svg('line', { class: 'lane', x2: '100%', y1: y(id), y2: y(id) })), outages,
+    put($('names'), lanes.map((id) => h('li', {}, id === CLIENT ? 'client' : `node ${id}`)));
+    put($('lanes'), svg('svg', { width: `${width / UNITS_PER_REM}rem`, height: `${height / UNITS_PER_REM}rem`, viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: 'xMinYMin', 'aria-hidden': 'true' },
+      lanes.map((id) => svg('line', { class: 'lane', x2: width + 2000, y1: y(id), y2: y(id) })), outages,
       pauses.map(({ x, seconds }) => svg('g', { class: 'pause' }, svg('line', { x1: x, x2: x, y1: TOP, y2: height }),
         svg('text', { x, y: TOP - 4 }, seconds < 100 ? duration(seconds) : `${Math.round(seconds / 60)} min`))),
       this.arrows, this.marks));
@@ -76,7 +108,6 @@ export class Timeline {
 
   show(index) {
     this.at = index;
-    $('pause').textContent = this.paused ? 'Go live' : 'Pause';
     const step = this.steps[index];
     if (!step) {
       return;
@@ -87,13 +118,30 @@ export class Timeline {
     }));
     $('sentence').setAttribute('aria-live', this.paused ? 'polite' : 'off');
     $('sentence').textContent = step.sentence;
-    $('position').textContent = this.paused ? `step ${index + 1} of ${this.steps.length}, ${clock(step.time / 1000)}` : 'live';
-    const view = $('lanes');
-    if (!this.paused || step.x < view.scrollLeft + FLIGHT || step.end + 2 * FLIGHT > view.scrollLeft + view.clientWidth) {
-      view.scrollLeft = this.paused ? step.end - view.clientWidth / 2 : view.scrollWidth;
+    $('position').textContent = this.paused ? `step ${index + 1} of ${this.steps.length}` : 'live';
+    $('position').title = clock(step.time / 1000);
+    this.scroll();
+    if (this.paused) {
+      // The last step also shows the hidden events after it.
+      const last = index === this.steps.length - 1 ? this.events.at(-1) : step;
+      this.onStep(new Scene(stateAt(this.events, last), this.context, step), step.time / 1000);
+    }
+  }
+
+  /** Brings the current step into view. */
+  scroll() {
+    const [view, step, scale] = [$('lanes'), this.steps[this.at], rem() / UNITS_PER_REM];
+    if (!this.paused) {
+      view.scrollLeft = view.scrollWidth;
+    } else if ((step.x - FLIGHT) * scale < view.scrollLeft || (step.end + 2 * FLIGHT) * scale > view.scrollLeft + view.clientWidth) {
+      view.scrollLeft = step.end * scale - view.clientWidth / 2;
     }
   }
 }
+
+/** Returns one message for each receiver: the first that has arrived, if any has. */
+const bundled = (messages) => [...new Set(messages.map(({ to }) => to))].map((to) =>
+  messages.find((each) => each.to === to && each.arrival) ?? messages.find((each) => each.to === to));
 
 /** A message without a recorded arrival is dashed, and has no head. */
 function arrow({ node, to, end, arrival }, y) {

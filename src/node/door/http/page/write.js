@@ -91,7 +91,7 @@ export class WriteForm {
       }
     } catch (error) {
       say(error.status && error.status !== OUTCOME_UNKNOWN ? `Node ${node.id} answered: ${error.message}`
-        : `The outcome is unknown. ${error.status && node.up ? `Node ${node.id} saw no decision in time, and reports: ${node.now.words}` : `Node ${node.id} did not answer`}.`, 'bad');
+        : `The outcome is unknown. ${error.status && node.up ? 'No majority voted in time' : `Node ${node.id} did not answer`}.`, 'bad');
     }
   }
 }

@@ -1,0 +1,13 @@
+// Shows the headline, for the present or for a step of the timeline.
+
+import { $ } from './dom.js';
+
+export function showHeadline({ kind, words, reason }, isStep = false) {
+  if ($('situation').textContent !== words) {
+    $('situation').textContent = words;  // A screen reader announces each change.
+  }
+  $('situation').className = kind;
+  $('reason').textContent = reason;
+  document.body.classList.toggle('stepping', isStep);
+  document.title = `${isStep ? '' : { good: '', busy: '… ', bad: '! ' }[kind]}${words.replace(/\.$/, '')} – cairn`;
+}
