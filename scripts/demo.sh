@@ -2,7 +2,8 @@
 # Demonstrates cairn with five real nodes on this machine: writes, failProcess, a restart that
 # replays and catches up, a cut link, and finally a verification of every chain.
 #
-#   scripts/demo.sh          runs the demo, stops the nodes, leaves data/node1 … data/node5
+#   scripts/demo.sh          runs the demo, stops the nodes, leaves data/node1 … data/node5, and
+#                            data/crash.html, which replays the crash in a browser
 #   scripts/demo.sh --stay   the same, but leaves the cluster running, so that you can try it
 #   scripts/demo.sh --page   the same, and then shows the cluster on a page where you can break it yourself
 #   scripts/demo.sh --keys   the same on encrypted links; the cluster file, the keys and the data are
@@ -37,6 +38,7 @@ export XDG_STATE_HOME=$scratch/state
 # The default timeout of 5 s can expire on a busy machine.
 export CAIRN_TIMEOUT=${CAIRN_TIMEOUT:-60}
 running=
+recorder=
 step=0
 
 # Prints the heading of a step.
@@ -56,6 +58,7 @@ broken() {
 
 finish() {
   local code=$?
+  [[ -z $recorder ]] || { kill "$recorder" && wait "$recorder"; } 2>/dev/null || true
   if [[ -n $running && (-z $stay || $code -ne 0) ]]; then
     "$cairn" dev stop || true
   fi
@@ -100,6 +103,22 @@ show_log() {
     sleep 0.1
   done
   detail "$line"
+}
+
+# Records the events of all nodes for $folder/crash.html, until stop_recording.
+start_recording() {
+  "$cairn" trace --html "$folder/crash.html" 2>"$scratch/recorder" &
+  recorder=$!
+  until grep -qs '^watching' "$scratch/recorder"; do
+    kill -0 "$recorder" 2>/dev/null || broken "\`cairn trace\` has failed: $(<"$scratch/recorder")"
+    sleep 0.1
+  done
+}
+
+stop_recording() {
+  kill "$recorder" 2>/dev/null || true
+  wait "$recorder" || broken "\`cairn trace\` has failed: $(<"$scratch/recorder")"
+  recorder=
 }
 
 # ports taken: reads a cluster file from standard input, and prints its first port that is in use.
@@ -165,6 +184,7 @@ leader=$(await --leader)
 detail "node $leader leads"
 
 say "A client writes twenty keys. Each write is acknowledged once a majority has synced its block to RocksDB."
+start_recording
 write 1 20 1
 detail "read back through node 4: demo/20 = $("$cairn" get demo/20 --node 4)"
 
@@ -189,6 +209,7 @@ for part in 1 2 3 4; do
 done
 value=$("$cairn" get demo/40 --stale --node "$dead") || broken "node $dead does not have demo/40."
 detail "read from node $dead alone: demo/40 = $value"
+stop_recording
 
 leader=$(await --leader)
 mapfile -t others < <(for id in 1 2 3 4 5; do [[ $id == "$leader" ]] || echo "$id"; done)
@@ -225,6 +246,7 @@ if [[ -n $stay ]]; then
   detail "build/cairn dev logs $leader"
   detail "build/cairn dev status     # the addresses of the page and of etcd's API"
   detail "build/cairn dev stop       # stops all nodes"
+  detail "# To step through the crash, open $folder/crash.html in a browser."
   exit 0
 fi
 
@@ -246,6 +268,7 @@ done
 detail "all five chains are intact"
 
 printf '\nNothing that was acknowledged is lost. The chains are in %s/node1 … node5.\n' "$folder"
+echo "To step through the crash, open $folder/crash.html in a browser."
 
 if [[ -n $page ]]; then
   say "The nodes start once more, and a page shows them."

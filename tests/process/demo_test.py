@@ -65,12 +65,17 @@ class Demo(_CloneTest):
             r" +recovery 3/4: missed \d+ decisions .* sent by node.*\n"
             r" +recovery 4/4: is voting again(?s:.*)all 42 acknowledged keys")
         self.assertEqual(len(list((self.clone / folder).glob("node?/ledger"))), 5)
+        self.assertIn(f"open {folder}/crash.html in a browser", output)
+        recording = (self.clone / folder / "crash.html").read_text("utf-8")
+        self.assertRegex(recording, r'"verb":"crash".*"verb":"Prepare".*"verb":"start"')
+        self.assertLess(len(recording), 400_000)
 
     def test_the_demo_shows_replay_and_catch_up(self):
         output = self.shell("scripts/demo.sh")
         self.check_recovery(output, "data")
         self.assertNotRegex(output, "[0-9a-f]{12}")
         self.assertIn("Nothing that was acknowledged is lost", output)
+        self.assertIn("data/crash.html", output.splitlines()[-1])
         self.shell("! build/cairn dev status")
 
     def test_keys(self):

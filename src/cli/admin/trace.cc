@@ -3,13 +3,19 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdlib>
+#include <cstring>
+#include <fstream>
 #include <iostream>
 #include <memory>
+#include <optional>
 #include <set>
 #include <utility>
 
 #include "base/text/text.h"
+#include "cli/admin/trace_recording.h"
+#include "cli/locks/end_signal.h"
 #include "cli/render/colours.h"
 #include "cli/verb.h"
 #include "client/roll.h"
@@ -20,6 +26,8 @@ namespace {
 
 /// How long the nodes have to answer before a line says which of them do.
 constexpr Micros kFirstAnswers = 500'000;
+/// How long a recording goes on after Ctrl-C.
+constexpr Micros kLastEvents = 300'000;
 
 bool HasColour(const Streams& streams) {
   return streams.out == &std::cout && ::isatty(STDOUT_FILENO) == 1 &&
@@ -33,12 +41,15 @@ class Watching {
       : json_(global.json), colour_(HasColour(streams)), streams_(streams) {}
 
   Status Prepare(const TraceCommand& command, const GlobalOptions& global);
-  /// Runs until the output is closed. Returns why it ended.
+  /// Runs until the output is closed or the recording ends. Returns why it ended.
   Status Run();
 
  private:
   using News = client::TraceFeed::News;
   void Take(const News& news);
+  /// Opens the file of the recording; fails if it can't be written.
+  Status OpenHtml(std::ios::openmode mode, std::ofstream* file) const;
+  Status SaveRecording();
   void SayWhoAnswers();
   void Print(const std::vector<TraceLine>& lines);
 
@@ -51,6 +62,9 @@ class Watching {
   std::vector<NodeId> nodes_;
   std::unique_ptr<client::TraceFeed> feed_;
   TraceMerge merge_;
+  std::string html_;
+  std::optional<client::Client> asker_;
+  std::optional<TraceRecording> recording_;
   std::set<NodeId> answering_;
   std::set<NodeId> refusing_;
   Status refusal_;
@@ -66,12 +80,16 @@ Status Watching::Prepare(const TraceCommand& command, const GlobalOptions& globa
       return status;
     }
   }
+  html_ = command.html;
+  if (!html_.empty() && (json_ || !command.kinds.empty())) {
+    return Status::Usage("--html records all events in a file, so it takes no KINDS and no --json");
+  }
   timeout_ = timeout.value();
   client::Environment environment = streams_.environment(cluster.value());
   const Micros began = environment.now();  // Nodes may start while the members are learned.
-  client::Client asker(std::move(cluster).value(), {.timeout = timeout_}, environment);
-  asker.LearnMembers();
-  cluster_ = client::WithMembers(asker);
+  asker_.emplace(std::move(cluster).value(), client::Options{.timeout = timeout_}, environment);
+  asker_->LearnMembers();
+  cluster_ = client::WithMembers(*asker_);
   nodes_ = command.nodes;
   for (const NodeId node : nodes_) {
     if (cluster_.Find(node) == nullptr) {
@@ -85,8 +103,49 @@ Status Watching::Prepare(const TraceCommand& command, const GlobalOptions& globa
     }
   }
   now_ = environment.now;
-  feed_ = std::make_unique<client::TraceFeed>(cluster_, nodes_, kinds.value(),
-                                              std::move(environment), began);
+  feed_ = std::make_unique<client::TraceFeed>(
+      cluster_, nodes_, kinds.value() | (html_.empty() ? 0 : api::kTraceHeartbeats),
+      std::move(environment), began);
+  if (html_.empty()) {
+    asker_.reset();
+    return Status::Ok();
+  }
+  recording_.emplace(&*asker_, nodes_);
+  CatchEnd();
+  // Fails now rather than after the lecture. An existing file keeps its content until the end.
+  const bool exists = ::access(html_.c_str(), F_OK) == 0;
+  std::ofstream file;
+  Status opened = OpenHtml(std::ios::app, &file);
+  if (opened.ok() && !exists) {
+    ::unlink(html_.c_str());
+  }
+  return opened;
+}
+
+Status Watching::OpenHtml(std::ios::openmode mode, std::ofstream* file) const {
+  file->open(html_, mode);
+  return *file ? Status::Ok() : Status::Usage("can't write " + html_ + ": " + std::strerror(errno));
+}
+
+Status Watching::SaveRecording() {
+  // The nodes may still have events from just before the signal.
+  const Micros until = now_() + kLastEvents;
+  while (now_() < until && recording_->size() < TraceRecording::kMaxEvents) {
+    for (const News& news : feed_->Next()) {
+      recording_->Add(news);
+    }
+  }
+  std::ofstream file;
+  if (Status opened = OpenHtml(std::ios::trunc, &file); !opened.ok()) {
+    return opened;
+  }
+  if (!(file << recording_->Html()).flush()) {
+    return Status::Other("can't write " + html_ + ": " + std::strerror(errno));
+  }
+  *streams_.err << (recording_->size() < TraceRecording::kMaxEvents ? ""
+                                                                    : "the recording is full; ")
+                << "saved " << recording_->size() << " events in " << html_
+                << ", which contains keys and values; open it in a browser\n";
   return Status::Ok();
 }
 
@@ -108,6 +167,9 @@ Status Watching::Run() {
       return Status::Unavailable(text::NodesText(nodes_) + " of " + cluster_.path +
                                  " did not answer; start them with `cairn server ID`");
     }
+    if (recording_ && (TakeEnd() != 0 || recording_->size() >= TraceRecording::kMaxEvents)) {
+      return SaveRecording();
+    }
     Print(merge_.Take(now_()));
   }
   return Status::Other("can't write to standard output; the disk may be full, or the pipe closed");
@@ -116,6 +178,9 @@ Status Watching::Run() {
 void Watching::Take(const News& news) {
   using Kind = News::Kind;
   const std::string node = "node " + std::to_string(news.node);
+  if (recording_) {
+    recording_->Add(news);
+  }
   switch (news.kind) {
     case Kind::kTold:
       if (news.part.gap) {
@@ -123,7 +188,9 @@ void Watching::Take(const News& news) {
             << node
             << ": some events were dropped because they arrived faster than they were read\n";
       }
-      merge_.Add(news.node, news.part, now_());
+      if (!recording_) {
+        merge_.Add(news.node, news.part, now_());
+      }
       break;
     case Kind::kAnswers:
       answering_.insert(news.node);
@@ -192,7 +259,7 @@ text::Json TraceJson(const TraceLine& line) {
   add("from", event.from, event.from != 0);
   add(row.ballot, event.ballot.ToString(), !event.ballot.IsNone());
   add("accepted", event.accepted.ToString(), !event.accepted.IsNone());
-  add("first", event.first, event.first != 0);
+  add(event.verb == api::TraceVerb::kSynced ? "decided" : "first", event.first, event.first != 0);
   add(row.slot, event.slot, true);
   add(row.count, event.count, true);
   std::vector<NodeId> by;
@@ -213,7 +280,7 @@ int RunTrace(const TraceCommand& command, const GlobalOptions& global, const Str
   if (status.ok()) {
     status = watching.Run();
   }
-  return Refuse(streams, global.json, "trace", status);
+  return status.ok() ? 0 : Refuse(streams, global.json, "trace", status);
 }
 
 void AddTrace(CLI::App* app, GlobalOptions* global, int* exit_code, const Streams& streams) {
@@ -225,6 +292,9 @@ void AddTrace(CLI::App* app, GlobalOptions* global, int* exit_code, const Stream
                    "any of peers, blocks, disk and heartbeats (default: the first three)")
       ->type_name("");
   AddNodes(verb, "--nodes", &command->nodes, "only these nodes")->type_name("N[,N...]");
+  verb->add_option("--html", command->html,
+                   "record until Ctrl-C, and save one HTML file that replays the events")
+      ->type_name("FILE");
   verb->callback([=] { *exit_code = RunTrace(*command, *global, streams); });
 }
 

@@ -14,9 +14,10 @@ namespace cairn::cli {
 struct TraceCommand {
   std::vector<std::string> kinds;  ///< As ParseTraceKinds takes them.
   std::vector<NodeId> nodes;       ///< None: all.
+  std::string html = {};           ///< The file for a recording; empty: print the events.
 };
 
-/// Runs until the process is ended or its output is closed. Returns early if no node answers within
+/// Runs until the process is ended, its output is closed or its recording is full. Returns early if no node answers within
 /// the timeout, or if all nodes refuse.
 [[nodiscard]] int RunTrace(const TraceCommand& command, const GlobalOptions& global,
                            const Streams& streams);
@@ -27,7 +28,7 @@ void AddTrace(CLI::App* app, GlobalOptions* global, int* exit_code, const Stream
 /// "09:40:12.123456 node 2  Promise 4.2 -> 3, accepted 3.1, tip 41".
 [[nodiscard]] std::string TraceText(const TraceLine& line);
 /// Fields: time node event kind text, and those that the event has: to from ballot promised
-/// accepted first slot tip requests blocks us events by refused lost.
+/// accepted first decided slot tip requests blocks us events by refused lost.
 [[nodiscard]] text::Json TraceJson(const TraceLine& line);
 
 }  // namespace cairn::cli

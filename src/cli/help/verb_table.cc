@@ -85,6 +85,7 @@ constexpr std::string_view kVerbExamples[] = {
     "cairn wait --same-tip",
     "cairn chain --node 2 --from 1 --to 10",
     "cairn trace peers --nodes 1,3",
+    "cairn trace --html crash.html",
     "cairn fault failLink 1 3",
     "cairn fault fixLink 1 3",
     "cairn fault partition 1,2",
