@@ -123,11 +123,13 @@ text::Json BlockSummary(const Block& block) {
         {{"op", api::NameOf(request.op)}, {"key", text::Quote(request.key, kShownKeyBytes)}});
     text::Json& added = json["requests"].back();
     const api::OperationRow* const row = api::FindOperation(request.op);
-    if (row != nullptr && row->has_key && row->has_value) {
-      added["value"] = text::Quote(request.value, kShownKeyBytes);
-    } else if (const std::optional<api::TxnPut> put = ConditionalPutOf(request)) {
+    const std::optional<api::TxnPut> put = ConditionalPutOf(request);
+    if (put) {
       added["may_put"] = text::Quote(put->key, kShownKeyBytes);
-      added["value"] = text::Quote(put->value, kShownKeyBytes);
+    }
+    const bool is_put = put || (row != nullptr && row->has_key && row->has_value);
+    if (is_put && json["requests"].size() == 1) {
+      added["value"] = text::Quote(put ? put->value : request.value, kShownKeyBytes);
     }
   }
   return json;

@@ -21,7 +21,7 @@ namespace cairn::json {
                                    const std::function<std::string(const Author&)>& name_of);
 
 /// A block in a few hundred bytes, for those who watch the chain grow. Fields: slot hash prev_hash
-/// nonce time count bytes requests: op, key and any value of the first ones, cut if long. A
+/// nonce time count bytes requests: op and key of the first ones, and the very first value, all cut. A
 /// small transaction that is one put under a condition also has may_put, the key of that put.
 [[nodiscard]] text::Json BlockSummary(const Block& block);
 

@@ -17,7 +17,7 @@ namespace cairn::cli {
 
 class TraceRecording {
  public:
-  /// A browser draws this many events without delay.
+  /// Keeps the file near 1 MB, which a browser draws in seconds.
   static constexpr std::size_t kMaxEvents = 10'000;
 
   /// Asks `client` for the status and the blocks of these nodes, and shortens its timeout. The

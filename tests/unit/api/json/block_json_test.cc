@@ -15,7 +15,8 @@ TEST(BlockJsonTest, ASummaryIsShortWhateverTheBlockHolds) {
   Block block;
   block.requests.resize(2000);
   for (Request& request : block.requests) {
-    request.key = std::string(4096, '\xff');
+    request.op = Op::kPut;
+    request.key = request.value = std::string(4096, '\xff');
   }
   const text::Json json = BlockSummary(block);
   EXPECT_EQ(json["count"], 2000);
