@@ -501,7 +501,7 @@ class Readme(AtThePage):
 
     def show(self):
         self.is_well()
-        self.browser.open(self.url, *SIZES["wide"])
+        self.browser.open(self.url, 1500, 680)
         leader, (other, *_) = self.is_well()
         self.cell(other, self.cairn("put", "color", "green", "--json").json["slot"], "decided")
         self.crash_in_a_write(leader)
@@ -509,6 +509,8 @@ class Readme(AtThePage):
         self.cell(other, self.cairn("put", "color", "gold", "--json").json["slot"], "decided")
         self.select(self.leader())
         self.jump("Surviving write", "survived")
+        self.browser.run("""[...document.querySelectorAll('#lanes .step')].find((step) => step.textContent === 'pay=100')
+            .scrollIntoView({ inline: 'start', block: 'nearest' }); document.querySelector('#lanes').scrollLeft -= 10""")
         self.browser.picture(self.file)
 
 
