@@ -71,7 +71,7 @@ class Replay(ProcessTest):
         for verb in ("crash", "start"):
             [shown] = [step["nodes"][leader - 1] for step in steps if step["verb"] == verb]
             for field in ("promised", "accepted", "decided", "tip"):
-                self.assertEqual(shown[field], disk[field], (verb, field))
+                self.assertEqual(shown.get(field), disk[field], (verb, field))
             stored = {block["slot"]: block for block in disk["blocks"]}
             for cell in shown["cells"]:
                 block = stored.get(cell["slot"])

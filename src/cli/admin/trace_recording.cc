@@ -55,15 +55,12 @@ void TraceRecording::AddPart(NodeId node, const api::TracePart& part) {
   const bool has_restarted = lane.run != 0 && lane.run != part.life;
   lane.run = part.life;
   if (has_restarted) {
-    const std::optional<api::StatusReport> report = StatusOf(node);
-    Append(node, {{"verb", "start"},
-                  {"time", began},
-                  {"same_disk", report && report->incarnation == lane.incarnation}});
-    lane = {.run = part.life};
+    lane = {.run = part.life, .incarnation = lane.incarnation, .start = events_.size()};
+    Append(node, {{"verb", "start"}, {"time", began}});
   }
   if (part.gap) {
     Append(node, {{"verb", "gap"}, {"time", began}});
-    lane = {.run = part.life};
+    lane = {.run = part.life, .incarnation = lane.incarnation, .start = lane.start};
   }
   for (const api::TraceEvent& event : part.events) {
     AddEvent(node, event);
@@ -78,6 +75,9 @@ void TraceRecording::AddPart(NodeId node, const api::TracePart& part) {
     }
   } else if (const auto report = lane.needs_status ? StatusOf(node) : std::nullopt) {
     const api::ReplicaStatus& now = report->replica;
+    if (const auto start = std::exchange(lane.start, std::nullopt)) {
+      events_[*start]["same_disk"] = report->incarnation == lane.incarnation;
+    }
     lane.needs_status = false;
     lane.incarnation = report->incarnation;
     lane.status = text::Json{{"verb", "status"},

@@ -33,6 +33,8 @@ class TraceRecording {
   struct Lane {
     std::uint64_t run = 0;  // identifies the node's process
     Incarnation incarnation = 0;
+    /// The index of a start event, until a status shows whether the node has kept its disk.
+    std::optional<std::size_t> start = {};
     bool has_crashed = false;
     bool needs_status = true;
     std::optional<text::Json> status = {};  // is added after the events that preceded it
