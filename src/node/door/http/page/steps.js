@@ -170,9 +170,11 @@ function sentenceOf(step) {
       + `the most recent log among its promises, and ${nodes(survived.holders)} had synced that log before the election.`;
   }
   if (lost) {
+    const isRetried = named(lost.block) !== '' && named(lost.block) === named(lost.winner);
     return `Node ${node} ${lost.isReplaced ? 'replaces' : 'drops'} its block in slot ${count(lost.slot)}${named(lost.block)}${
       lost.winner ? ` with the leader's${named(lost.winner)}` : ''}: the new leader adopted a log without it, so it was never decided. `
-      + 'That breaks no promise, because a client gets an acknowledgement only for a decided block.';
+      + (isRetried ? 'The write itself is not lost: it was sent again, and the leader put it into a new block.'
+        : 'That breaks no promise, because a client gets an acknowledgement only for a decided block.');
   }
   const receivers = (test) => [...new Set(messages.filter(test).map(({ to }) => to))].sort();
   const [cut, unseen] = [receivers((each) => each.cut), receivers((each) => !each.cut && !each.arrival)];
