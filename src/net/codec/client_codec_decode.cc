@@ -355,7 +355,8 @@ api::TraceEvent Take(const wire::TraceEvent& from, FieldCheck& check) {
   event.from = CheckedNode(from.from(), check);
   event.ballot = CheckedBallot(from.ballot(), check);
   event.accepted = CheckedBallot(from.accepted(), check);
-  event.first = CheckedSlot(from.first(), check);
+  event.first =
+      CheckedSlot(event.verb == api::TraceVerb::kSynced ? from.decided() : from.first(), check);
   event.slot = CheckedSlot(from.slot(), check);
   event.count = from.count();
   event.by = from.by();

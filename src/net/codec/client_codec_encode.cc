@@ -333,7 +333,9 @@ void Put(const api::TracePart& from, wire::Reply& reply, BlockLoan& /*loan*/) {
     added->set_from(event.from);
     Fill(event.ballot, added->mutable_ballot());
     Fill(event.accepted, added->mutable_accepted());
-    added->set_first(event.first);
+    // Released clients would take a sync's `first` for the start of a range.
+    event.verb == api::TraceVerb::kSynced ? added->set_decided(event.first)
+                                          : added->set_first(event.first);
     added->set_slot(event.slot);
     added->set_count(event.count);
     added->set_by(event.by);
