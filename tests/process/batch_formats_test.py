@@ -50,6 +50,7 @@ class BatchFormats(ProcessTest):
             self.check(lines([document]), KEYS, values="base64")
             self.check(lines([document]), encoded, values="text")
         self.check(lines([CONSUL]), encoded, values="text")
+        self.check(lines([[{"key": "port", "value": b64("80")}]]), {}, 2, "--values base64")
         self.check(lines([[{"key": "a", "value": "New York"}]]), {}, 2, "not base64", "base64")
 
     def test_single_lines_that_may_be_base64_stay_text_with_a_warning(self):
@@ -88,6 +89,7 @@ class BatchFormats(ProcessTest):
             self.check(lines([KEYS | {"a": value}]), {}, 2, 'the value of "a"')
         self.check(lines([{"name": "a", "text": "b"}] * 2), {}, 2, "the whole input")
         for mistake in ({"pt": "a", "value": "b"}, {"gte": "a"}, {"delete": "a"}, [KEYS],
+                        {"PUT": "a", "VALUE": "b"}, {"message": "Not Found", "status": 404},
                         {"Key": "a", "Value": "b"}, KEYS | {"end": "x"}):
             self.check(lines([mistake]), {}, 2)
 

@@ -37,7 +37,9 @@ bool MayBeEncoded(const text::Json& list) {
     if (!IsPair(pair) || !(DecodedField(pair, "value") || pair.at("value").is_null())) {
       return false;
     }
-    texts += DecodesToText(pair, 4) ? 1 : 0;  // Shorter words often decode to text by chance.
+    // Short words often decode to text by chance, but they have no padding.
+    const bool is_padded = DecodedField(pair, "value").value_or("").size() % 3 != 0;
+    texts += DecodesToText(pair, is_padded ? 1 : 4) ? 1 : 0;
   }
   return texts > 0 && 10 * texts >= list.size();
 }
@@ -176,16 +178,22 @@ Status ExportReader::RewriteForeignKey(text::Json* line) {
 }
 
 bool ExportReader::IsKeyMap(const text::Json& json) {
-  constexpr const char* kFields[] = {"put",  "get",   "del",    "delete", "txn",  "compare",
-                                     "then", "else",  "key",    "value",  "op",   "cairn",
-                                     "end",  "lease", "header", "more",   "error"};
-  // A mistyped get or del has only one field.
-  const auto has = [&json](const char* name) {
-    return json.contains(name) ||
-           (json.size() == 1 && text::EditDistance(json.begin().key(), name) <= 1);
-  };
-  return json.is_object() && !json.empty() && !json.contains("Key") &&
-         std::ranges::none_of(kFields, has);
+  static constexpr const char* kFields[] = {
+      "put", "get",   "del", "delete", "txn",    "compare", "then",  "else", "key",    "value",
+      "op",  "cairn", "end", "lease",  "header", "more",    "error", "set",  "action", "message"};
+  if (!json.is_object()) {
+    return false;
+  }
+  for (const auto& item : json.items()) {
+    const std::string key = text::Lower(item.key());
+    for (const char* const name : kFields) {
+      // A mistyped get or del has only one field.
+      if (key == name || (json.size() == 1 && text::EditDistance(key, name) <= 1)) {
+        return false;
+      }
+    }
+  }
+  return !json.empty();
 }
 
 Status ExportReader::ListKeyMap(text::Json* json) {
