@@ -37,6 +37,8 @@ class MisplacedSecrets(ProcessTest):
                 self.check(*words, message="path", CAIRN_CONFIG=secret)
                 self.check(*words, f"--key={secret}", message="path")
             self.check("keys", "show", "--", secret, message="path")
+            for words in (("inspect",), ("verify",), ("restore", "--out", "new")):
+                self.check(*words, "--", secret, message="path")
 
     def test_a_key_file_in_place_of_any_other_argument(self):
         for secret in self.files:
