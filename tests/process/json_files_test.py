@@ -12,7 +12,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "proofs"
 
 from harness.case import ProcessTest  # noqa: E402
 from chain import Chain  # noqa: E402
-from harness.cluster import COMMAND_TIMEOUT, clean_environment, run_cairn  # noqa: E402
+from harness.cluster import COMMAND_TIMEOUT, PROGRAM, clean_environment, run_cairn  # noqa: E402
 from process.help_test import helps  # noqa: E402
 
 # <name stands for the sample of that name, and > for a path that the command creates.
@@ -43,9 +43,11 @@ keys init --config <config
 keys certs --config <keyed
 keys new reports --out >
 keys show <key
+crashtest --junit > --point 1:before -- {program} put k v
 """
-# `cairn dev` starts a cluster of its own, and has its own tests.
-EXEMPT = {("dev",)}
+# `cairn dev` starts a cluster of its own, and has its own tests. The file of `cairn trace`
+# excludes --json.
+EXEMPT = {("dev",), ("trace",)}
 
 
 def take_files():
@@ -117,9 +119,10 @@ class JsonFiles(ProcessTest):
 
     def run_with(self, words, place, kind):
         """All other files are good."""
-        done = self.cairn(*(
-            self.path_for(word, kind if at == place else "good") if word[0] in "<>" else word
-            for at, word in enumerate(words)), "--json")
+        typed = [self.path_for(word, kind if at == place else "good") if word[0] in "<>" else word
+                 for at, word in enumerate(words)]
+        typed.insert(words.index("--") if "--" in words else len(words), "--json")
+        done = self.cairn(*typed)
         self.assertIn(done.code, (0,) if kind == "good" else range(20), done)
         try:
             answer = done.lines[-1]
@@ -130,7 +133,8 @@ class JsonFiles(ProcessTest):
             self.assertRegex(json.dumps(answer), '"(message|problem)": "[^"]', done)
 
     def test_every_command_answers_in_json_on_good_missing_and_wrong_files(self):
-        commands = [line.split() for line in COMMANDS.format(forked=self.forked).splitlines()[1:]]
+        lines = COMMANDS.format(forked=self.forked, program=PROGRAM).splitlines()[1:]
+        commands = [line.split() for line in lines]
         covered = {max((name for name in helps() if tuple(words[:len(name)]) == name), key=len)
                    for words in commands}
         self.assertEqual(take_files() - covered, EXEMPT, "add the new command to COMMANDS")
