@@ -31,7 +31,8 @@ TEST(InspectCommandTest, ALargeBlockTakesFourLines) {
   AddInspect(&app, &exit_code, streams);
   app.parse(std::vector<std::string>{path, "inspect"});
   EXPECT_EQ(exit_code, 0);
-  EXPECT_NE(printed.str().find("and 97 more; --json lists all\nno snapshot yet"), std::string::npos);
+  EXPECT_NE(printed.str().find("and 97 more; --json lists all\nno snapshot yet"),
+            std::string::npos);
 }
 
 }  // namespace
