@@ -3,7 +3,9 @@
 import contextlib
 import io
 import json
+import os
 import pathlib
+import socket
 import subprocess
 import sys
 import tempfile
@@ -21,7 +23,7 @@ import plot  # noqa: E402
 import report  # noqa: E402
 from harness.cluster import PROGRAM  # noqa: E402
 from results import Results  # noqa: E402
-from system import BenchError, Running  # noqa: E402
+from system import BenchError, Running, System  # noqa: E402
 
 
 def load(system, run, throughput, **changes):
@@ -57,6 +59,27 @@ class BenchReport(_BenchCase):
         self.assertRegex(text, r"cairn / ZooKeeper: ops/s .* 10.00 \|")
         self.assertNotIn("other ratios", self.report(load("cairn", 1, 100)))
 
+    def test_the_tables_show_the_tail(self):
+        tail = {"p999_us": 41_000, "longest_gap_us": 67_000, "keys": 1}
+        text = self.report(*(load("cairn", 1, 1, kind=kind, **tail) for kind in ("load", "door", "kubernetes-100k")))
+        self.assertRegex(text, r"\| put .* 41.0 \| +67.0 \|")
+        for case in ("64 clients", "kubernetes-100k"):
+            self.assertRegex(text, rf"{case}: p99.9 .* 41.00 ms")
+            self.assertRegex(text, rf"{case}: longest gap .* 67.00 ms")
+
+    def test_nothing_is_written_to_the_port_of_another_process(self):
+        with socket.create_server(("127.0.0.1", 0)) as listener:
+            system = mock.Mock(port=lambda _: listener.getsockname()[1], pids=lambda: {1: os.getpid()}, ids=[1])
+            system.running.return_value = [1]
+            system.check_endpoints = lambda: System.check_endpoints(system)
+            System.resume(system)
+            system.put.assert_called_once()
+            with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as node:
+                system.pids = lambda: {1: node.pid}
+                with self.assertRaisesRegex(BenchError, "does not belong to node 1"):
+                    System.resume(system)
+            system.put.assert_called_once()
+
     def test_a_run_in_which_no_page_arrived_has_no_ratio(self) -> None:
         text = self.report(
             load("cairn", 1, 1, kind="paged-list", keys=7),
@@ -67,7 +90,7 @@ class BenchReport(_BenchCase):
 
     def test_each_limit_fails_a_single_run_of_cairn_and_none_of_a_peer(self):
         at_limits = {"node_peak_mb": 512, "max_us": 2_000_000, "gap_ms": 1, "disk_bytes": 1}
-        for kind in ("load", "door", "failover", "stop", "kubernetes", "overwrite"):
+        for kind in ("load", "door", "failover", "stop", "kubernetes", "kubernetes-100k", "overwrite"):
             good = [load("cairn", run, 1, kind=kind, **at_limits) for run in (1, 2, 3)]
             for fault, message in (({"errors": {"unavailable": 1}}, "1 puts failed"),
                                    ({"node_peak_mb": 512.1}, "a node used 512.1 MB"),

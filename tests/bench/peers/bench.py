@@ -4,6 +4,7 @@ needs. What it finds goes to a file, a JSON object a line; report.py makes table
 """
 
 import argparse
+import functools
 import json
 import pathlib
 import shutil
@@ -37,14 +38,18 @@ OTHERS = {**parts.OTHERS, "cost": (cost.cost, cost.cost_seconds),
           "values": (values.values, values.values_seconds), "bulk": (bulk.bulk, bulk.bulk_seconds),
           "disk": (disk.disk, disk.disk_seconds), "wiped": (disk.wiped, disk.wiped_seconds),
           "members": (members.members, members.members_seconds),
-          "kubernetes": (kubernetes.kubernetes, kubernetes.kubernetes_seconds),
+          **{part: (functools.partial(kubernetes.kubernetes, part=part),
+                    functools.partial(kubernetes.kubernetes_seconds, part=part))
+             for part in kubernetes.PARTS},
           **{case.name: (case.run, case.seconds) for case in etcd_cases.CASES},
           "large": (kubernetes.large, kubernetes.large_seconds)}  # fmt: skip
 # It needs more disk than most machines have free, so it runs only if it is named.
 ON_REQUEST = ("large",)
 # Unless the options say otherwise.
-USUAL = {"seconds": 5, "runs": 3, "trials": 5, "keys": 1_000_000, "duration": 300, "gigabytes": 16}
-QUICK = {"seconds": 1, "runs": 1, "trials": 1, "keys": 20_000, "duration": 10, "gigabytes": 0.1}
+USUAL = {"seconds": 5, "runs": 3, "trials": 5, "keys": 1_000_000, "duration": 300, "gigabytes": 16,
+         "traffic_seconds": 60}
+QUICK = {"seconds": 1, "runs": 1, "trials": 1, "keys": 20_000, "duration": 10, "gigabytes": 0.1,
+         "traffic_seconds": 10}
 
 
 class Bench:
@@ -60,7 +65,7 @@ class Bench:
         self.seconds, self.runs, self.trials = options.seconds, options.runs, options.trials
         self.keys, self.missed = options.keys, min(parts.MISSED_WRITES, options.keys)
         self.duration, self.rate, self.value_size = options.duration, options.rate, options.value_size
-        self.gigabytes = options.gigabytes
+        self.traffic_seconds, self.gigabytes = options.traffic_seconds, options.gigabytes
         self.generators = RESULTS
         self.failures = 0
         self._began = time.monotonic()
@@ -173,8 +178,9 @@ def parse(words):
     add("--clients", type=_numbers, default=[1, 16, 64, 256], metavar="N[,N...]",
         help="at once, over at most ten connections (1,16,64,256)")  # fmt: skip
     add("--keys", type=int, help="of recovery, bulk, disk and wiped; flat puts ten times as many (1000000). "
-        "It also caps the objects or watches of slow-sync and the eight parts after it")
-    add("--duration", type=_positive, metavar="SECONDS", help="of each variant of disk, and of kubernetes (300)")
+        "It also caps the objects or watches of kubernetes and the ten parts after it")
+    add("--duration", type=_positive, metavar="SECONDS",
+        help="of each variant of disk (300), and of each run of kubernetes (60)")
     add("--gigabytes", type=_positive, metavar="N", help="of values in large (16)")
     add("--rate", type=_positive, default=0, metavar="N",
         help="writes a second in disk, members, kubernetes and the other parts with updates (closed loop)")
@@ -187,6 +193,7 @@ def parse(words):
         help="measure nothing: make the table and the plot of these results")  # fmt: skip
     add("--svg", type=pathlib.Path, metavar="FILE", help="where the plot goes (beside the results)")
     options = parser.parse_args(words)
+    options.traffic_seconds = options.duration
     for name, value in (QUICK if options.quick else USUAL).items():
         if getattr(options, name) is None:
             setattr(options, name, value)

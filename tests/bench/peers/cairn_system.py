@@ -55,6 +55,9 @@ class Cairn(System):
     def process_of(self, node_id):
         return self._cluster[node_id].process
 
+    def port(self, node_id):
+        return self._cluster.client_port(node_id)
+
     def directory_of(self, node_id):
         return self._cluster[node_id].data
 

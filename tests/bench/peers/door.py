@@ -22,8 +22,8 @@ class CairnByDoor(Generated, Cairn):
         self._cluster = Cluster(size, allow_faults=False, etcd=True, prefix="cairn-bench-door-")
         self._generator = pathlib.Path(generators) / Etcd.generator
 
-    def endpoint(self, node_id):
-        return f"127.0.0.1:{self._cluster.etcd_port(node_id)}"
+    def port(self, node_id):
+        return self._cluster.etcd_port(node_id)
 
 
 def door_seconds(bench):

@@ -15,6 +15,8 @@ from system import BenchError, Running, run
 NODES = 3
 CLIENTS = 64
 OBJECTS = 10_000
+# The number of objects in each part.
+PARTS = {"kubernetes": OBJECTS, "kubernetes-100k": 100_000}
 OBJECT_BYTES = 2048
 # A shorter run has shorter intervals, so that it has so many compactions.
 COMPACT_EVERY_SECONDS = 60
@@ -34,15 +36,16 @@ def _classes(bench):
     return [CairnForKubernetes] + [kind for kind in bench.classes if kind is Etcd]
 
 
-def kubernetes_seconds(bench):
-    return len(_classes(bench)) * (10 + bench.duration)
+def kubernetes_seconds(bench, part):
+    return len(_classes(bench)) * bench.runs * (10 + PARTS[part] / 10_000 + bench.traffic_seconds)
 
 
-def kubernetes(bench):
-    """One system after the other, each on a new cluster."""
-    for kind in _classes(bench):
-        with Turns(bench, [kind], NODES) as turns:
-            turns.each("Kubernetes' traffic", functools.partial(_traffic, bench))
+def kubernetes(bench, part):
+    """The systems take turns, and each run has a new cluster."""
+    for number in range(1, bench.runs + 1):
+        for kind in _classes(bench):
+            with Turns(bench, [kind], NODES) as turns:
+                turns.each(f"{part}, run {number}", functools.partial(_traffic, bench, part, number))
 
 
 def fill(system, keys, value_bytes):
@@ -73,10 +76,11 @@ def _sampled(bench, system, load):
                 return figures.result(), disk, memory
 
 
-def _traffic(bench, system):
+def _traffic(bench, part, number, system):
+    objects = min(PARTS[part], bench.keys)
     system.give_space_back()
-    fill(system, OBJECTS, OBJECT_BYTES).figures()
-    interval = min(COMPACT_EVERY_SECONDS, bench.duration / (LEAST_COMPACTIONS + 1))
+    fill(system, objects, OBJECT_BYTES).figures()
+    interval = min(COMPACT_EVERY_SECONDS, bench.traffic_seconds / (LEAST_COMPACTIONS + 1))
     before = meter.Sample(system.pids())
     figures, disk, memory = _sampled(
         bench,
@@ -87,11 +91,11 @@ def _traffic(bench, system):
                 "--clients",
                 CLIENTS,
                 "--keys",
-                OBJECTS,
+                objects,
                 "--value-size",
                 OBJECT_BYTES,
                 "--seconds",
-                bench.duration,
+                bench.traffic_seconds,
                 "--rate",
                 bench.rate,
                 "--compact-every",
@@ -103,9 +107,9 @@ def _traffic(bench, system):
     # The history first fills two intervals, and then a checkpoint must come to lie below it.
     fifth = max(1, len(disk) // 5)
     bench.record(
-        "kubernetes",
+        part,
         system,
-        run=1,
+        run=number,
         **figures,
         **cost,
         memory_mb=max(memory),

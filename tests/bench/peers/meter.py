@@ -1,5 +1,6 @@
 """What processes took of the machine: processor time, memory, bytes written to disk."""
 
+import contextlib
 import os
 import pathlib
 import time
@@ -71,6 +72,25 @@ def disk_bytes(directory):
             except FileNotFoundError:
                 pass  # removed by the running node
     return total
+
+
+def listeners(port: int) -> set[str]:
+    """The TCP sockets that listen on the port, as /proc names them."""
+    tables = (pathlib.Path("/proc/net", name) for name in ("tcp", "tcp6"))
+    rows = [line.split() for table in tables if table.exists()
+            for line in table.read_text("ascii").splitlines()[1:]]
+    listening = "0A"
+    return {f"socket:[{row[9]}]" for row in rows
+            if row[3] == listening and int(row[1].split(":")[1], 16) == port}
+
+
+def open_files(pid: int) -> set[str]:
+    """The files and sockets of a process, as /proc names them."""
+    names = set()
+    for descriptor in pathlib.Path(f"/proc/{pid}/fd").iterdir():
+        with contextlib.suppress(FileNotFoundError):
+            names.add(os.readlink(descriptor))
+    return names
 
 
 def machine_busy():

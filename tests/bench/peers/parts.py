@@ -120,7 +120,8 @@ def _measured_load(bench, system, op, clients):
         raise BenchError(f"{figures['not_found']} gets found nothing, though all keys were filled")
     taken = meter.between(before, after, figures["operations"])
     busy = (busy_after[1] - busy_before[1]) / (busy_after[0] - busy_before[0])
-    wanted = ("operations", "throughput", "p50_us", "p99_us", "p999_us", "max_us", "errors", "cpu")
+    wanted = ("operations", "throughput", "p50_us", "p99_us", "p999_us", "max_us", "longest_gap_us",
+              "errors", "cpu")
     return {
         "op": op,
         "clients": clients,

@@ -8,6 +8,8 @@ import limits
 import plot
 from results import TITLES, Results
 
+TAIL = (("p99_us", "ms", "p99"), ("p999_us", "ms", "p99.9"), ("longest_gap_us", "ms", "longest gap"))
+
 
 def make(path, svg=None):
     """Prints the report, and leaves it and the plot beside the results. Returns the exit code,
@@ -67,6 +69,7 @@ def _machine(facts):
 
 def _load_table(results):
     head = ["op", "nodes", "clients", "system", "ops/s", "spread", "p50 ms", "p99 ms", "spread",
+            "p99.9 ms", "longest gap ms",
             "generator CPU", "nodes' CPU", "others' CPU", "nodes' CPU/op", "MB a node",
             "B written/op, node", "errors"]  # fmt: skip
     rows = []
@@ -86,13 +89,14 @@ def _load_table(results):
                 f"{results.median('p50_us', *case) / 1000:.2f}",
                 f"{results.median('p99_us', *case) / 1000:.1f}",
                 _spread([us / 1000 for us in results.values("p99_us", *case)], "{:.1f}"),
+                *(_show(results.median(f, *case), "in ms") for f in ("p999_us", "longest_gap_us")),
                 *(f"{results.median(f, *case):.2f}" for f in ("cpu", "nodes_cpu", "others_cpu")),
                 _show(results.median("nodes_us_per_op", *case), "µs"),
                 f"{results.median('memory_mb', *case):.0f}",
                 _written(results.median("written_per_op_node", *case), op),
                 str(sum(sum(each.values()) for each in errors)),
             ])  # fmt: skip
-    return _table(head, rows, "<>><" + ">" * 12)
+    return _table(head, rows, "<>><" + ">" * 14)
 
 
 def _written(figure, op):
@@ -115,7 +119,7 @@ def _ratio_to_peer(results, field, kind, peer, case):
 def _ratio_rows(results):
     for case in results.cases("load"):
         nodes, op, clients = case
-        fields = {"throughput": "ops/s", "p50_us": "p50", "p99_us": "p99"}
+        fields = {"throughput": "ops/s", "p50_us": "p50", "p99_us": "p99", "p999_us": "p99.9"}
         if op == "put":
             fields["written_per_op_node"] = "bytes written"
         for peer in results.systems("load"):
@@ -155,9 +159,12 @@ def _other_rows(results):
         ("leases", "written_bytes", "B", "10,000 leases kept alive: written by the leader"),
         ("door", "throughput", "/s", "{op} by etcd's client, {clients} clients"),
         ("door", "nodes_us_per_op", "µs", "{op} by etcd's client, {clients} clients: CPU time"),
+        *(("door", field, unit, "{op} by etcd's client, {clients} clients: " + words)
+          for field, unit, words in TAIL),
         ("fan-out", "throughput", "/s", "events to 1,000 watchers by etcd's client"),
         ("fan-out", "memory_mb", "MB", "events to 1,000 watchers by etcd's client: memory"),
         ("values", "throughput", "/s", "{op} of {clients:,} bytes, 16 clients"),
+        *(("values", field, unit, "{op} of {clients:,} bytes: " + words) for field, unit, words in TAIL),
         ("values", "written_per_byte", "", "{op} of {clients:,} bytes: written per byte and node"),
         ("flat", "throughput", "/s", "put, {clients} clients, {op} chain"),
         ("flat", "p99_us", "ms", "put, {clients} clients, {op} chain: p99"),
@@ -177,19 +184,24 @@ def _other_rows(results):
         ("checkpoint", "grown_mb", "MB", "cairn prune, {clients:,} keys: growth of a node"),
         ("wiped", "seconds", "s", "a wiped node has all data again, {clients:,} keys"),
         ("wiped", "peak_mb", "MB", "a wiped node, {clients:,} keys: its peak memory"),
-        ("kubernetes", "throughput", "/s", "Kubernetes: conditional updates"),
-        ("kubernetes", "p99_us", "ms", "Kubernetes: their p99"),
-        ("kubernetes", "failed", "requests", "Kubernetes: failed updates"),
-        ("kubernetes", "nodes_us_per_op", "µs", "Kubernetes: processor time of the nodes for an update"),
-        ("kubernetes", "list_us", "ms", "Kubernetes: a list of {keys:,} objects"),
-        ("kubernetes", "watch_behind_us", "ms", "Kubernetes: the watch has the last update after"),
-        ("kubernetes", "disk_before", "disk", "Kubernetes: most disk of a node, first four fifths"),
-        ("kubernetes", "disk_last", "disk", "Kubernetes: most disk of a node, last fifth"),
+        *((kind, field, unit, f"{kind}: {words}")
+          for kind in ("kubernetes", "kubernetes-100k")
+          for field, unit, words in (
+              ("throughput", "/s", "conditional updates"),
+              *TAIL,
+              ("failed", "requests", "failed updates"),
+              ("nodes_us_per_op", "µs", "processor time of the nodes for an update"),
+              ("list_us", "ms", "a list of {keys:,} objects"),
+              ("watch_behind_us", "ms", "the watch has the last update after"),
+              ("node_peak_mb", "MB", "peak memory of a node"),
+              ("disk_before", "disk", "most disk of a node, first four fifths"),
+              ("disk_last", "disk", "most disk of a node, last fifth"),
+          )),
         *((kind, field, unit, f"{kind}: {words}")
           for kind in ("slow-sync", "one-connection", "one-connection-slow-sync", "watch-delay", "paged-list")
           for field, unit, words in (
               ("throughput", "/s", "updates"),
-              ("p99_us", "ms", "p99 of updates"),
+              *TAIL,
               ("failed", "requests", "failed updates"),
               ("watch_p50_us", "ms", "from a reply to its event, p50"),
               ("watch_p99_us", "ms", "from a reply to its event, p99"),
@@ -204,6 +216,7 @@ def _other_rows(results):
           for kind in ("one-client-leader", "one-client-follower", "drained-queue")
           for field, unit, words in (
               ("p50_us", "ms", "a put, p50"),
+              *TAIL,
               ("get_p50_us", "ms", "a get, p50"),
               ("new_us", "ms", "first key of a new prefix"),
               ("drained_us", "ms", "first key after {keys:,} puts and deletes"),
@@ -249,6 +262,8 @@ def _show(figure, unit):
         return f"{figure:,.0f} ms"
     if unit == "ms":
         return f"{figure / 1000:.2f} ms"
+    if unit == "in ms":
+        return f"{figure / 1000:.1f}"
     if unit == "disk":
         return f"{figure / 1e6:,.0f} MB"
     if unit == "s":

@@ -17,6 +17,7 @@ import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 
+import meter  # noqa: E402
 from harness.cluster import clean_environment, die_with_the_tests, wait_until  # noqa: E402
 from harness.ports import Ports  # noqa: E402
 
@@ -121,6 +122,10 @@ class System:
         """Of the node's present life; None before its first."""
         raise NotImplementedError
 
+    def port(self, node_id):
+        """The port at which the load reaches the node."""
+        raise NotImplementedError
+
     def directory_of(self, node_id):
         """Where everything is that the node keeps on disk."""
         raise NotImplementedError
@@ -200,7 +205,18 @@ class System:
         self._signal_all(signal.SIGCONT)
         self.restart(*[node_id for node_id in self.ids if node_id not in self.running()])
         self.settle()
+        self.check_endpoints()
         self.put("settled", "yes")
+
+    def check_endpoints(self):
+        """Fails unless each node, and no other process, listens on its port."""
+        for node_id, pid in self.pids().items():
+            listeners = meter.listeners(self.port(node_id))
+            if not listeners or not listeners <= meter.open_files(pid):
+                raise BenchError(
+                    f"port {self.port(node_id)} does not belong to node {node_id} of {self.title} "
+                    "alone, so nothing is written there; stop the other process, and run again"
+                )
 
     def _signal_all(self, number):
         for pid in self.pids().values():
@@ -209,7 +225,10 @@ class System:
 
 class Generated:
     """What is loaded by a generator of our own on a peer's client library; all generators take the same
-    words. Needs: endpoint(node_id), and `_generator`, the program."""
+    words. Needs `_generator`, the program."""
+
+    def endpoint(self, node_id):
+        return f"127.0.0.1:{self.port(node_id)}"
 
     def generator_words(self, verb, ids=None):
         return self._words(verb, ids or self.running())
@@ -257,9 +276,6 @@ class Peer(Generated, System):
 
     def port(self, node_id, which=0):
         return self._ports[self.ports_per_node * (node_id - 1) + which]
-
-    def endpoint(self, node_id):
-        return f"127.0.0.1:{self.port(node_id)}"
 
     def command_of(self, node_id):
         """The words that start the node's process."""

@@ -45,7 +45,8 @@ def _load(bench, system, op):
             break
     written = taken["written_per_op_node"]
     return {
-        **{name: figures[name] for name in ("operations", "throughput", "p50_us", "p99_us", "errors")},
+        **{name: figures[name] for name in ("operations", "throughput", "p50_us", "p99_us", "p999_us",
+                                            "longest_gap_us", "errors")},
         "nodes_cpu": taken["nodes_cpu"],
         "written_per_byte": written and round(written / system.value_bytes, 2),
         "memory_mb": round(max(meter.memory(pids).values()), 1),
