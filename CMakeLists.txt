@@ -150,6 +150,10 @@ cairn_library(cli FOLDERS src/cli
               USES cairn_server cairn_offline cairn_load CLI11::CLI11 COLD)
 
 add_executable(cairn src/cli/main.cc)
+# The linker keeps the first copy of each template, so the optimised objects come before the cold ones.
+foreach(part node door engine storage core net wire base load client)
+  target_link_libraries(cairn PRIVATE $<TARGET_OBJECTS:cairn_${part}>)
+endforeach()
 target_link_libraries(cairn PRIVATE cairn_cli)
 target_compile_options(cairn PRIVATE ${cold})
 target_compile_definitions(cairn PRIVATE $<$<BOOL:${CAIRN_STATIC}>:CAIRN_STATIC>)
