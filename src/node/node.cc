@@ -548,8 +548,9 @@ void Node::Measure(const api::ReplicaStatus& status) {
                          .kept = checkpointer_.RoomToKeep(),
                          .revision = machine().revision(),
                          .compacted = machine().compacted(),
-                         .pruned = machine().retention().agreed.revision});
-  of_etcd_->Set(machine(), /*counts_keys=*/report.listens.etcd_port != 0);
+                         .pruned = machine().retention().agreed.revision,
+                         .keys = checkpointer_.meter().keys()});
+  of_etcd_->Set(machine());
   const auto set = [this](Figure figure, auto value) {
     metrics_->Set(figure, static_cast<double>(value));
   };

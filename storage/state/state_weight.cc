@@ -21,15 +21,15 @@ constexpr std::size_t kNotedInAStep = 2048;
 /// Each piece has an iterator of its own, because an iterator keeps all files that are there.
 constexpr std::size_t kWeighedAtATime = std::size_t{4} << 20;
 
-std::uint64_t WeightOfRow(std::string_view key, std::optional<std::string_view> row) {
-  // A checkpoint leaves out the effects of blocks.
-  if (!row || key.starts_with(kv::kEffectRows)) {
-    return 0;
-  }
-  return kRowFrameBytes + key.size() + WholeRowSize(key, *row);
-}
-
 }  // namespace
+
+void StateWeight::Add(std::string_view key, std::optional<std::string_view> row) {
+  // A checkpoint leaves out the effects of blocks.
+  if (row && !key.starts_with(kv::kEffectRows)) {
+    bytes_ += kRowFrameBytes + key.size() + WholeRowSize(key, *row);
+    keys_ += key.starts_with(kv::kEntryPrefix) ? 1 : 0;
+  }
+}
 
 bool StateWeight::NoteSome() {
   const StateLayers layers = state_->impl_->Present();
@@ -42,7 +42,7 @@ bool StateWeight::NoteSome() {
       for (const Overlay::Entry* const entry : overlay->InShard(shard_)) {
         if (overlay == layers.active || layers.active->Find(entry->key()) == nullptr) {
           noted_.push_back(std::hash<std::string_view>()(entry->key()));
-          bytes_ += WeightOfRow(entry->key(), entry->value());
+          Add(entry->key(), entry->value());
         }
       }
     }
@@ -63,7 +63,7 @@ bool StateWeight::ReadSome() {
     }
     read += key.size() + row.size();
     if (!std::ranges::binary_search(noted_, std::hash<std::string_view>()(key))) {
-      bytes_ += WeightOfRow(key, row);
+      Add(key, row);
     }
     return true;
   };

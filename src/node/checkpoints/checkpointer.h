@@ -45,6 +45,7 @@ class Checkpointer {
   [[nodiscard]] std::uint64_t RoomToKeep() const;
   /// Adds sizes, notes, and what the driver waits for. Requires: the report has the replica's part.
   void Describe(api::StatusReport* report) const;
+  [[nodiscard]] const DiskMeter& meter() const { return meter_; }
 
  private:
   void Take(Slot slot);

@@ -110,7 +110,10 @@ void DiskMeter::Run() {
     took += weight != nullptr ? system::ThreadTime() - began : 0;
     lock.lock();
     if (is_done) {
-      rows_ = weight->bytes() ? weight->bytes() : rows_;
+      if (weight->bytes()) {
+        rows_ = weight->bytes();
+        keys_ = weight->keys();
+      }
       weigh_at_ = NextMeasurement(std::exchange(took, 0));
       reading_.reset();
     }

@@ -3,6 +3,7 @@
 // both: it looks at the folders each second, and weighs the state (storage/state/state_weight.h) if that has
 // changed. Each of the two takes half a percent of a processor at most, so a large state is weighed rarely.
 
+#include <atomic>
 #include <condition_variable>
 #include <cstdint>
 #include <memory>
@@ -29,6 +30,8 @@ class DiskMeter {
 
   /// Until the state was first weighed, the live data is the size of the base's file.
   [[nodiscard]] api::DiskUse use() const;
+  /// Returns the number of keys at the last weighing, or 0 before the first.
+  [[nodiscard]] std::uint64_t keys() const { return keys_; }
   /// See api::StatusReport. It is 0 again when a person has deleted that checkpoint from quarantine/.
   [[nodiscard]] Slot differed() const;
 
@@ -43,6 +46,7 @@ class DiskMeter {
   std::unique_ptr<storage::StateWeight> noting_;
   // Of the thread.
   Micros measure_at_ = 0;
+  std::atomic<std::uint64_t> keys_ = 0;
 
   mutable std::mutex mutex_;  // for what follows
   std::condition_variable changed_;

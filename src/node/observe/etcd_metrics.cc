@@ -14,7 +14,6 @@
 
 #include "base/common/limits.h"
 #include "base/system/clock.h"
-#include "core/kv/range.h"
 
 namespace cairn::node {
 namespace {
@@ -70,6 +69,7 @@ void EtcdMetrics::Set(const api::StatusReport& report, const Beside& beside) {
   id_ = id_of(report.replica.node);
   is_learner_ = self != nullptr && self->role == MemberRole::kLearner;
   open_writes_ = beside.open_writes;
+  keys_ = beside.keys;
   const std::uint64_t size = report.disk.total;
   size_ = size;
   size_in_use_ = LessOrZero(size, ReclaimableBytes(report, beside));
@@ -101,31 +101,10 @@ double EtcdMetrics::ProcessStartTime() {
   return boot + ticks / static_cast<double>(::sysconf(_SC_CLK_TCK));
 }
 
-void EtcdMetrics::Set(const kv::StateMachine& machine, bool counts_keys) {
+void EtcdMetrics::Set(const kv::StateMachine& machine) {
   puts_ = machine.counts().puts;
   deletes_ = machine.counts().deletes;
   transactions_ = machine.counts().transactions;
-  KeyCount& count = key_count_;
-  if (!counts_keys || machine.paused() ||
-      (count.next.empty() && count.revision == machine.revision())) {
-    return;
-  }
-  // A put does not read the key that it replaces, so the store has no running total.
-  if (count.next.empty()) {
-    count = {machine.revision(), {}, 0};
-  }
-  for (system::WorkLimit work(2'000);;) {
-    api::RangePart part =
-        kv::ReadRange(machine, {.from = count.next, .count_only = true, .counts_rest = true});
-    count.keys += part.count;
-    count.next = std::move(part.next);
-    if (count.next.empty()) {
-      keys_ = count.keys;
-    }
-    if (count.next.empty() || work.IsOver()) {
-      return;
-    }
-  }
 }
 
 void EtcdMetrics::Set(NodeId peer, const net::PeerTraffic& traffic) {

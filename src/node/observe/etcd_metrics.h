@@ -30,6 +30,7 @@ class EtcdMetrics {
     Revision revision = 0;
     Revision compacted = 0;
     Revision pruned = 0;  ///< Of the store at the newest agreed checkpoint.
+    std::uint64_t keys = 0;
   };
   /// The number by which clients of etcd know a member (node/door/etcd/port.h).
   using MemberId = std::function<std::uint64_t(NodeId node, Slot admitted)>;
@@ -39,8 +40,8 @@ class EtcdMetrics {
 
   // The loop's.
   void Set(const api::StatusReport& report, const Beside& beside);
-  /// Takes the counts of applied operations. If `counts_keys`, it also counts keys for up to 2 ms.
-  void Set(const kv::StateMachine& machine, bool counts_keys);
+  /// Takes the counts of applied operations.
+  void Set(const kv::StateMachine& machine);
   void Set(NodeId peer, const net::PeerTraffic& traffic);
   /// A heartbeat has come, which may echo one of this node. `began`: this life of the node. Both times are
   /// by the replica's clock.
@@ -83,11 +84,6 @@ class EtcdMetrics {
   Number deletes_ = 0;
   Number transactions_ = 0;
   Number keys_ = 0;
-  struct KeyCount {
-    Revision revision = 0;  // at which the last count began
-    std::string next;       // where the count continues; empty: it is finished
-    std::uint64_t keys = 0;
-  } key_count_;  // the loop's
   const double start_time_ = ProcessStartTime();
   text::Distribution applies_{kFirstMicros, kSecond};
   std::array<Peer, kMaxNodes + 1> peers_{};

@@ -47,6 +47,24 @@ TEST(StateWeightTest, EachKeyCountsOnceInWhicheverLayerItLies) {
   EXPECT_EQ(Weigh(*state), left);
 }
 
+TEST(StateWeightTest, ItCountsTheKeysOfTheStoreAndNoOtherRows) {
+  const TempDirectory directory;
+  const std::unique_ptr<State> state = State::Open(directory.Sub("node"), {}).value();
+  kv::Store store(state.get());
+  for (const char* const key : {"written", "replaced", "deleted"}) {
+    store.Put(key, "1", 0, {1, 2});
+  }
+  state->Put("s", "a session");
+  ASSERT_TRUE(state->Flush().ok());
+  store.Put("replaced", "2", 0, {2, 3});
+  store.Put("new", "2", 0, {2, 3});
+  ASSERT_TRUE(store.Delete("deleted"));
+  StateWeight weight(state.get());
+  while (!weight.NoteSome() || !weight.ReadSome()) {
+  }
+  EXPECT_EQ(weight.keys(), 3U);
+}
+
 class WeightOfABaseTest : public BaseStage {};
 
 TEST_F(WeightOfABaseTest, ItIsAboutTheSizeOfTheCheckpointEvenIfValuesArePlaced) {
