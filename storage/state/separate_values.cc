@@ -37,7 +37,7 @@ rocksdb::Status FindValueChanges(rocksdb::DB* db, const std::vector<const Overla
     if (!entry->key().starts_with(kv::kEntryPrefix)) {
       continue;
     }
-    if (std::string_view value = entry->value().value_or(""); value.size() >= kLargeRecord) {
+    if (std::string_view value = entry->value().value_or(""); value.size() >= kSeparateRecord) {
       kv::DecodeRecord(value, &value);
       changes->push_back({entry, value});
       continue;
@@ -56,7 +56,7 @@ rocksdb::Status FindValueChanges(rocksdb::DB* db, const std::vector<const Overla
 
 }  // namespace
 
-rocksdb::Status EncodeOverlay(rocksdb::DB* db, const Overlay& overlay, const RowSink& sink) {
+rocksdb::Status SeparatesValues(rocksdb::DB* db, const Overlay& overlay, bool* separates) {
   std::string position;
   rocksdb::Status status;
   if (const Overlay::Entry* const newest = overlay.Find(kv::kPositionRow)) {
@@ -64,9 +64,16 @@ rocksdb::Status EncodeOverlay(rocksdb::DB* db, const Overlay& overlay, const Row
   } else if (status = db->Get({}, kv::kPositionRow, &position); status.IsNotFound()) {
     status = rocksdb::Status::OK();
   }
+  *separates = position.starts_with(kv::kTableVersionWithSeparateValues);
+  return status;
+}
+
+rocksdb::Status EncodeOverlay(rocksdb::DB* db, const Overlay& overlay, const RowSink& sink) {
+  bool separates = false;
+  rocksdb::Status status = SeparatesValues(db, overlay, &separates);
   const std::vector<const Overlay::Entry*> entries = overlay.Sorted();
   std::vector<ValueChange> changes;
-  if (status.ok() && position.starts_with(kv::kTableVersionWithSeparateValues)) {
+  if (status.ok() && separates) {
     status = FindValueChanges(db, entries, &changes);
   }
   const auto emit = [&](std::string_view key, std::optional<std::string_view> value, bool merges) {

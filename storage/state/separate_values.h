@@ -25,6 +25,11 @@ namespace cairn::storage {
 inline constexpr std::string_view kFirstVisibleRow = "\2";
 /// Bytes. A smaller record stays out of the blob files, however much a merge extends its head.
 inline constexpr std::size_t kLargeRecord = kLargeValue - sizeof(kv::HeadBytes);
+inline constexpr std::size_t kSeparateRecord = kLargeSeparateValue - sizeof(kv::HeadBytes);
+
+/// Finds out whether the table has format 6 once the overlay is written.
+[[nodiscard]] rocksdb::Status SeparatesValues(rocksdb::DB* db, const Overlay& overlay,
+                                              bool* separates);
 
 /// Receives a change of a row. No value means a deletion.
 using RowSink = std::function<rocksdb::Status(std::string_view key,

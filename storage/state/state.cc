@@ -23,6 +23,7 @@ namespace {
 
 constexpr std::size_t kRebuildOverlays = 2;
 constexpr std::size_t kRebuildReplay = 16;
+constexpr std::size_t kWrittenOverlays = 3;
 /// Bytes of the base after which loading looks whether the overlay is full.
 constexpr std::size_t kLoadedAtATime = std::size_t{1} << 20;
 
@@ -102,11 +103,38 @@ rocksdb::Status State::Impl::PickUp(bool wait) {
   }
   rocksdb::Status status = writer->last();
   if (status.ok()) {
-    writer->Discard(std::move(frozen));
-    frozen = nullptr;
+    KeepWritten(std::exchange(frozen, nullptr));
     Forget();
   }
   return status;
+}
+
+void State::Impl::KeepWritten(std::shared_ptr<const Overlay> overlay) {
+  // Large values already take a node close to its bound of memory.
+  const bool keeps = !options.is_scanned && overlay->BytesPerEntry() < kLargeValue &&
+                     overlay->held_bytes() <= options.overlay_bytes / 4 * 5;
+  written.push_front(std::move(overlay));
+  // An older overlay is of use only below all newer ones.
+  for (; written.size() > (keeps ? kWrittenOverlays : 0); written.pop_back()) {
+    writer->Discard(std::move(written.back()));
+  }
+}
+
+const Overlay::Entry* State::Impl::InWritten(std::string_view key) const {
+  for (const std::shared_ptr<const Overlay>& overlay : written) {
+    if (const Overlay::Entry* const found = overlay->Find(key)) {
+      return found;
+    }
+  }
+  return nullptr;
+}
+
+bool State::Impl::TakeLastRead(std::string_view key) {
+  const bool was_read = !last_read_key.empty() && last_read_key == key;
+  if (was_read) {
+    last_read_key.clear();
+  }
+  return was_read;
 }
 
 std::optional<std::string_view> State::Impl::Latest(std::string_view key, bool with_value) {
@@ -117,6 +145,13 @@ std::optional<std::string_view> State::Impl::Latest(std::string_view key, bool w
 }
 
 std::optional<std::string> State::Impl::Get(std::string_view key, bool with_value) {
+  std::optional<std::string> row = Find(key, with_value);
+  last_read_key = key;
+  last_read_head = row ? std::optional(row->substr(0, sizeof(kv::HeadBytes))) : std::nullopt;
+  return row;
+}
+
+std::optional<std::string> State::Impl::Find(std::string_view key, bool with_value) {
   active->Settle();
   const Overlay::Entry* const newest = active->Find(key);
   if (newest != nullptr && !newest->merges()) {
@@ -142,6 +177,9 @@ const Overlay::Entry* State::Impl::InDatabase(std::string_view key, bool with_va
   const Overlay::Entry* const found = remembered->Find(key);
   if (found != nullptr && !(with_value && IsSeparateRow(key, found->value().value_or("")))) {
     return found;
+  }
+  if (const Overlay::Entry* const kept = InWritten(key); kept != nullptr && !kept->merges()) {
+    return kept;
   }
   std::string value(found != nullptr ? *found->value() : "");
   const std::uint64_t before = LoadedByThisThread();
@@ -260,13 +298,25 @@ Status State::LoadBase(const checkpoint::FileReader& base,
 }
 
 void State::Merge(std::string_view key, const kv::RecordHead& head, std::string_view value) {
-  kv::EncodeRecord(head, value, &impl_->encoded);
-  impl_->active->Merge(key, impl_->encoded);
+  if (!impl_->TakeLastRead(key)) {
+    kv::EncodeRecord(head, value, &impl_->encoded);
+    return impl_->active->Merge(key, impl_->encoded);
+  }
+  // The older head is at hand, so the record is complete, and no later read has to look below it.
+  const kv::HeadBytes newer(head);
+  const kv::MergedRecord merged(impl_->last_read_head, newer.view());
+  impl_->active->Put(key, impl_->encoded.assign(merged.head()).append(value));
 }
 
-void State::Put(std::string_view key, std::string_view value) { impl_->active->Put(key, value); }
+void State::Put(std::string_view key, std::string_view value) {
+  impl_->TakeLastRead(key);
+  impl_->active->Put(key, value);
+}
 
-void State::Erase(std::string_view key) { impl_->active->Erase(key); }
+void State::Erase(std::string_view key) {
+  impl_->TakeLastRead(key);
+  impl_->active->Erase(key);
+}
 
 void State::BeginBlock() { impl_->in_block = true; }
 

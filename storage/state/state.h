@@ -11,7 +11,8 @@
 // reserved for large values (separate_values.h).
 //
 // Reads search the three in this order. Results from RocksDB are cached until the next overlay has
-// been written into it, because a search in its files takes twenty times as long. When the active
+// been written into it, because a search in its files takes twenty times as long. The last three
+// written overlays also stay as a cache, unless they hold large values. When the active
 // overlay is full at the end of a block, it is frozen, and a thread writes it to one table file
 // (state_writer.h). The file holds whole blocks and the applied slot; it is synced before it
 // counts, and is taken in completely or not at all. So a crash or a power loss costs the replay of
@@ -45,7 +46,7 @@ class State final : public kv::Table {
     std::size_t replay_bytes = std::size_t{64} << 20;
     /// Bytes of memory for the cache of reads from RocksDB. A full one is emptied.
     std::size_t read_bytes = std::size_t{24} << 20;
-    /// Most reads are scans: the overlays sort their entries as they come.
+    /// Most reads are scans: the overlays sort their entries as they come, and written ones are not kept.
     bool is_scanned = false;
     bool read_only = false;       ///< For verify: changes nothing.
     std::string name = "state";   ///< Of its folder in the data directory.

@@ -104,6 +104,8 @@ rocksdb::Options StateOptions(rocksdb::Env* env,
   options.max_bytes_for_level_base = std::uint64_t{256} << 20;
   options.target_file_size_base = std::uint64_t{16} << 20;
   options.bytes_per_sync = std::uint64_t{1} << 20;
+  options.strict_bytes_per_sync =
+      true;  // A writer waits for the disk, so no backlog piles up there.
   options.enable_blob_files = true;
   options.blob_compression_type = options.compression;
   options.min_blob_size = kLargeValue;

@@ -1,6 +1,7 @@
 #pragma once
 // The parts of a state (state.h).
 
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -35,9 +36,11 @@ struct State::Impl {
   /// Results of reads from RocksDB, including absent keys, since an overlay was last written into
   /// it.
   std::shared_ptr<Overlay> remembered = std::make_shared<Overlay>();
+  std::deque<std::shared_ptr<const Overlay>> written;  // The last ones, newest first.
+  /// The last key that Get has read, and the beginning of its value. A change of that key clears the key.
+  std::string last_read_key;
+  std::optional<std::string> last_read_head;
   std::string encoded;  // The last record that was merged; the next one reuses its memory.
-  Tallies tallies;
-  std::optional<std::uint64_t> tallied_version;  // RocksDB's number for the files of `tallies`.
   mutable SkippedTombstones skipped;
   std::uint64_t generation = 0;
   Micros filled_at = 0;  // When an overlay was last full, outside a rebuild; monotonic, or 0.
@@ -55,17 +58,21 @@ struct State::Impl {
   /// Drops the frozen overlay if it is written. Returns an error if the write failed.
   [[nodiscard]] rocksdb::Status PickUp(bool wait);
   [[nodiscard]] std::optional<std::string> Get(std::string_view key, bool with_value);
+  [[nodiscard]] std::optional<std::string> Find(std::string_view key, bool with_value);
+  /// Returns the key's entry in the newest written overlay that has one, or null.
+  [[nodiscard]] const Overlay::Entry* InWritten(std::string_view key) const;
   const Overlay::Entry* InDatabase(std::string_view key, bool with_value);
   /// The newest record, unmerged; valid until the next call.
   [[nodiscard]] std::optional<std::string_view> Latest(std::string_view key, bool with_value);
   [[nodiscard]] std::string LoadRecord(const rocksdb::Snapshot* snapshot, std::string_view key,
                                        std::string_view row) const;
   void Forget();
+  void KeepWritten(std::shared_ptr<const Overlay> overlay);
+  /// Call it before the key changes. Returns true if `last_read_head` was read from this key.
+  bool TakeLastRead(std::string_view key);
   [[nodiscard]] std::string Scan(const StateLayers& layers, std::string_view from,
                                  std::string_view to, const Visit& visit, const Some& how) const;
   [[nodiscard]] StateLayers Present() const;
-  /// Those of the files that RocksDB has now.
-  const Tallies& PresentTallies();
 };
 
 }  // namespace cairn::storage

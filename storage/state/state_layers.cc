@@ -159,7 +159,8 @@ rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers, std::stri
     const std::optional<std::string_view> key = Least(active, frozen);
     // Most entries are in no overlay: nothing is copied.
     while (written.key() && (!key || *written.key() < *key)) {
-      if (how.take && written.Skip(*layers.tallies, key.value_or(to), how.take)) {
+      if (how.take && layers.tallies != nullptr &&
+          written.Skip(*layers.tallies, key.value_or(to), how.take)) {
         continue;
       }
       behind = written.erased();

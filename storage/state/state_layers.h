@@ -25,7 +25,7 @@ struct StateLayers {
 [[nodiscard]] std::optional<std::string> Merged(std::optional<std::string_view> written,
                                                 const Overlay::Entry* frozen,
                                                 const Overlay::Entry* active);
-/// As kv::TableView::ScanSome, of heads; `take` requires tallies. Sets `rest` if it gives up. Returns an
+/// As kv::TableView::ScanSome, of heads; `take` gets nothing without tallies. Sets `rest` if it gives up. Returns an
 /// error of RocksDB.
 [[nodiscard]] rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers,
                                          std::string_view from, std::string_view to,

@@ -19,7 +19,7 @@ class State::Kept final : public kv::TableView {
         frozen_(impl->frozen),
         mark_(impl->active->SetMark()),
         written_(impl->db->GetSnapshot()),
-        tallies_(impl->PresentTallies()) {}
+        tallies_(impl->writer->tallies()) {}
   ~Kept() override {
     impl_->db->ReleaseSnapshot(written_);
     impl_->writer->Discard(std::move(active_));
@@ -43,7 +43,7 @@ class State::Kept final : public kv::TableView {
  private:
   [[nodiscard]] StateLayers Layers() const {
     impl_->active->Settle();
-    return {active_.get(), frozen_.get(), mark_, written_, &tallies_};
+    return {active_.get(), frozen_.get(), mark_, written_, tallies_.get()};
   }
 
   Impl* impl_;
@@ -51,24 +51,12 @@ class State::Kept final : public kv::TableView {
   std::shared_ptr<const Overlay> frozen_;
   Overlay::Mark mark_;
   const rocksdb::Snapshot* written_;
-  Tallies tallies_;
+  std::shared_ptr<const Tallies> tallies_;
 };
 
 StateLayers State::Impl::Present() const {
   active->Settle();
   return {.active = active.get(), .frozen = frozen.get()};
-}
-
-const Tallies& State::Impl::PresentTallies() {
-  std::uint64_t version = 0;
-  if (!db->GetIntProperty(rocksdb::DB::Properties::kCurrentSuperVersionNumber, &version) ||
-      version != tallied_version) {
-    if (const rocksdb::Status status = ReadTallies(db.get(), &tallies); !status.ok()) {
-      Fail("read", status);
-    }
-    tallied_version = version;
-  }
-  return tallies;
 }
 
 std::string State::Impl::Scan(const StateLayers& layers, std::string_view from, std::string_view to,
@@ -108,7 +96,8 @@ void State::Scan(std::string_view from, std::string_view to, const Visit& visit)
 std::string State::ScanSome(std::string_view from, std::string_view to, const Visit& visit,
                             const Some& how) const {
   StateLayers layers = impl_->Present();
-  layers.tallies = how.take ? &impl_->PresentTallies() : nullptr;
+  const auto tallies = how.take && impl_->writer != nullptr ? impl_->writer->tallies() : nullptr;
+  layers.tallies = tallies.get();
   return impl_->Scan(layers, from, to, visit, how);
 }
 

@@ -78,12 +78,26 @@ rocksdb::Status IngestOut(rocksdb::DB* db, const std::string& path, const Overla
 }
 
 rocksdb::Status WriteOut(rocksdb::DB* db, const std::string& path, const Overlay& overlay) {
-  const bool large = overlay.held_bytes() >= overlay.size() * kLargeValue;
-  const rocksdb::Status status = large ? FlushOut(db, overlay) : IngestOut(db, path, overlay);
+  bool separates = false;
+  rocksdb::Status status = SeparatesValues(db, overlay, &separates);
+  const std::size_t large = separates ? kLargeSeparateValue : kLargeValue;
+  if (status.ok() && db->GetOptions().min_blob_size != large) {
+    status = db->SetOptions({{"min_blob_size", std::to_string(large)}});
+  }
+  if (status.ok()) {
+    status =
+        overlay.BytesPerEntry() >= large ? FlushOut(db, overlay) : IngestOut(db, path, overlay);
+  }
   if (status.ok()) {
     LimitLevelZero(db);
   }
   return status.ok() ? SetCollecting(db) : status;
+}
+
+std::uint64_t VersionOfFiles(rocksdb::DB* db) {
+  std::uint64_t version = 0;
+  db->GetIntProperty(rocksdb::DB::Properties::kCurrentSuperVersionNumber, &version);
+  return version;
 }
 
 }  // namespace
@@ -100,7 +114,9 @@ rocksdb::Status RemoveIncoming(rocksdb::Env* env, const std::string& path) {
 }
 
 StateWriter::StateWriter(rocksdb::DB* db, std::string path)
-    : db_(db), path_(std::move(path)), thread_([this] { Run(); }) {}
+    : db_(db), path_(std::move(path)), thread_([this] { Run(); }) {
+  UpdateTallies();
+}
 
 StateWriter::~StateWriter() {
   {
@@ -145,11 +161,30 @@ void StateWriter::DeferMerges(bool defer) {
   changed_.notify_all();
 }
 
+std::shared_ptr<const Tallies> StateWriter::tallies() {
+  const std::uint64_t version = VersionOfFiles(db_);
+  const std::lock_guard<std::mutex> lock(mutex_);
+  if (version != tallied_version_) {
+    wants_tallies_ = true;
+    changed_.notify_all();
+  }
+  return tallies_;
+}
+
+void StateWriter::UpdateTallies() {
+  const std::uint64_t version = VersionOfFiles(db_);
+  auto tallies = std::make_shared<const Tallies>(ReadTallies(db_));
+  const std::lock_guard<std::mutex> lock(mutex_);
+  tallies_ = std::move(tallies);
+  tallied_version_ = version;
+}
+
 void StateWriter::Run() {
   std::unique_lock<std::mutex> lock(mutex_);
   while (true) {
     changed_.wait(lock, [this] {
-      return stop_ || job_ != nullptr || !garbage_.empty() || defer_merges_.has_value();
+      return stop_ || job_ != nullptr || !garbage_.empty() || defer_merges_.has_value() ||
+             wants_tallies_;
     });
     std::vector<std::shared_ptr<const Overlay>> garbage = std::exchange(garbage_, {});
     if (!garbage.empty()) {
@@ -165,10 +200,15 @@ void StateWriter::Run() {
       const std::shared_ptr<const Overlay> job = job_;
       lock.unlock();
       rocksdb::Status status = last_.ok() ? WriteOut(db_, path_, *job) : last_;
+      UpdateTallies();
       lock.lock();
       last_ = std::move(status);
       job_.reset();
       changed_.notify_all();
+    } else if (std::exchange(wants_tallies_, false)) {
+      lock.unlock();
+      UpdateTallies();
+      lock.lock();
     } else {
       return;
     }

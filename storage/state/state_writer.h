@@ -23,6 +23,7 @@
 
 #include "rocksdb/db.h"
 #include "storage/state/state_overlay.h"
+#include "storage/state/tallies.h"
 
 namespace cairn::storage {
 
@@ -47,9 +48,13 @@ class StateWriter {
   void Discard(std::shared_ptr<const Overlay> garbage);
   /// Calls SetMerging (state_files.h) on the writer's thread, because it syncs an options file.
   void DeferMerges(bool defer);
+  /// Returns tallies that include all written overlays. Reading them may open many files, so the writer's
+  /// thread does it. Tallies from before a compaction stay true, and this call has them read again.
+  [[nodiscard]] std::shared_ptr<const Tallies> tallies();
 
  private:
   void Run();
+  void UpdateTallies();
 
   rocksdb::DB* db_;
   std::string path_;
@@ -58,6 +63,9 @@ class StateWriter {
   std::shared_ptr<const Overlay> job_;
   std::vector<std::shared_ptr<const Overlay>> garbage_;
   std::optional<bool> defer_merges_;
+  std::shared_ptr<const Tallies> tallies_;
+  std::uint64_t tallied_version_ = 0;  // RocksDB's number for the files of `tallies_`.
+  bool wants_tallies_ = false;
   rocksdb::Status last_;
   bool stop_ = false;
   std::thread thread_;  // Declared last, because it uses all the others.

@@ -89,26 +89,24 @@ std::shared_ptr<rocksdb::TablePropertiesCollectorFactory> TallyCollectors() {
   return std::make_shared<TallyCollectorFactory>();
 }
 
-rocksdb::Status ReadTallies(rocksdb::DB* db, Tallies* tallies) {
-  tallies->clear();
+Tallies ReadTallies(rocksdb::DB* db) {
   std::vector<rocksdb::LiveFileMetaData> live;
   db->GetLiveFilesMetaData(&live);
-  if (std::ssize(live) > db->GetDBOptions().max_open_files / 2) {
-    return rocksdb::Status::OK();
-  }
   rocksdb::TablePropertiesCollection files;
-  if (rocksdb::Status status = db->GetPropertiesOfAllTables(&files); !status.ok()) {
-    return status;
+  if (db->GetOptions().table_properties_collector_factories.empty() ||
+      std::ssize(live) > db->GetDBOptions().max_open_files / 2 ||
+      !db->GetPropertiesOfAllTables(&files).ok()) {
+    return {};
   }
+  Tallies tallies;
   for (const auto& [name, properties] : files) {
     const auto found = properties->user_collected_properties.find(kProperty);
     if (found == properties->user_collected_properties.end()) {
-      tallies->clear();
-      break;
+      return {};
     }
-    tallies->emplace_back(properties, &found->second);
+    tallies.emplace_back(properties, &found->second);
   }
-  return rocksdb::Status::OK();
+  return tallies;
 }
 
 TallyCursor::TallyCursor(const Tallies& tallies, std::string_view from) {

@@ -26,9 +26,9 @@ namespace cairn::storage {
 
 /// The properties of all files of a database at one moment.
 using Tallies = std::vector<std::shared_ptr<const std::string>>;
-/// `tallies` is left empty if a file has none, as those of older programs. It is also empty if there are more
-/// than half as many files as RocksDB keeps open: opening the others would take too long for a turn.
-[[nodiscard]] rocksdb::Status ReadTallies(rocksdb::DB* db, Tallies* tallies);
+/// The result is empty if a file has none, as those of older programs, or can't be read; a scan reports that.
+/// It is also empty if the database writes none, or has more than half as many files as RocksDB keeps open.
+[[nodiscard]] Tallies ReadTallies(rocksdb::DB* db);
 
 /// Walks the stretches of all files in order, beside a scan of the database.
 class TallyCursor {

@@ -210,15 +210,31 @@ TEST_F(LargeValuesTest, TheFormatChangesWithClusterVersionFive) {
   EXPECT_EQ(SeparateKeys(), "");
   EXPECT_EQ(state_->Get("a")->front(), 4);
   Upgrade();
-  Apply({Of(Op::kPut, "b", Value(kLargeValue)), Of(Op::kPut, "c", Value(4000))});
+  Apply({Of(Op::kPut, "b", Value(kLargeSeparateValue)), Of(Op::kPut, "c", Value(950))});
   EXPECT_EQ(SeparateKeys(), "b");
   EXPECT_EQ(state_->Get("a")->front(), 6) << "release 0.4.0 reads formats 4 and 5";
   EXPECT_TRUE(RowsOf(*state_) == RowsOf(table_));
 }
 
+TEST_F(LargeValuesTest, ValuesOfTwoKilobytesLeaveTheTablesOnlyAtClusterVersionFive) {
+  const auto blob_bytes_after_puts = [this] {
+    for (int i = 0; i < 40; ++i) {
+      Apply({Of(Op::kPut, "a" + std::to_string(i), Value(2'000)),
+             Of(Op::kPut, "b" + std::to_string(i), Value(2'000))});
+    }
+    std::uint64_t bytes = 0;
+    WithDatabase([&bytes](rocksdb::DB* db) { bytes = LargeValuesIn(db).all; });
+    return bytes;
+  };
+  EXPECT_EQ(blob_bytes_after_puts(), 0U);
+  Upgrade();
+  EXPECT_GE(blob_bytes_after_puts(), 80U * 2'000);
+  EXPECT_TRUE(RowsOf(*state_) == RowsOf(table_));
+}
+
 TEST_F(LargeValuesTest, NoValueRowOutlivesItsRecord) {
   Upgrade();
-  for (const std::size_t bytes : {5'000, 100'000}) {  // The overlay is ingested, or flushed.
+  for (const std::size_t bytes : {1'100, 100'000}) {  // The overlay is ingested, or flushed.
     for (char key = 'a'; key <= 'g'; ++key) {
       Apply({Of(Op::kPut, {key}, Value(bytes))});
     }
@@ -279,6 +295,7 @@ TEST_F(LargeValuesTest, CountsKeyListsWeightsAndDeletesReadNoLargeValue) {
     expected += key.starts_with('e') ? 0 : 13 + key.size() + row.size();
   }
   EXPECT_EQ(weight.bytes(), expected);
+  EXPECT_EQ(weight.keys(), 9U);
 
   // The get exceeds the limit of bytes, so its result depends on the sizes of the values.
   Apply({Txn({.then = {api::TxnGet{.keys = {"1", ""}, .keys_only = true},

@@ -72,6 +72,10 @@ TEST_P(StateEraserTest, WaitsForAnOlderSnapshotAndThenErasesASingleValue) {
 }
 
 TEST_P(StateEraserTest, DeletesTheFilesThatAReadKeptDuringTheCompaction) {
+  state_.reset();  // Its cache would answer the read.
+  state_ = State::Open(path_, {.env = reads_.env()}).value();
+  state_->Erase("s1");
+  state_->EndBlock();
   StateEraser eraser(state_.get(), 7);
   InterruptedReads::DuringNextRead([&eraser] { EXPECT_FALSE(EndsWithin(&eraser, 300)); });
   EXPECT_EQ(state_->Get("s2"), ValueOf(2));

@@ -48,6 +48,10 @@ class ChainWalk {
     const std::string value(Below(40) * scale_, static_cast<char>('0' + Below(10)));
     const bool erase = Below(3) == 0;
     const kv::RecordHead head = {true, ++changes_, changes_, changes_, 1, 0};
+    if (Below(2) == 0) {  // As a comparison does.
+      const std::string read = Below(4) == 0 ? Key() : key;
+      EXPECT_EQ(one->Get(read), two->Get(read));
+    }
     for (kv::Table* table : {one, two}) {
       if (erase) {
         table->Erase(key);
@@ -171,6 +175,51 @@ TEST(StateTest, WhatWasReadOfTheDatabaseIsFoundAgain) {
     all_are_found(3);
     state.reset();
   }
+}
+
+TEST(StateTest, WrittenOverlaysNeverHideANewerRecord) {
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    SCOPED_TRACE(seed);
+    const TempDirectory dir;
+    const auto state = OpenState(dir.path(), 1 << 20);
+    kv::MemoryTable model;
+    std::mt19937_64 random(seed);
+    for (Revision revision = 1; revision < 400; ++revision) {
+      const std::string key(1, static_cast<char>('m' + random() % 6));
+      const std::uint64_t dice = random() % 40;
+      const std::string value(dice == 0 ? 50'000 : 10, 'v');  // A large one empties the cache.
+      if (dice % 3 != 0) {
+        ASSERT_EQ(state->Get(key), model.Get(key));
+      }
+      for (kv::Table* table : std::initializer_list<kv::Table*>{state.get(), &model}) {
+        dice > 32 ? table->Erase(key)
+                  : table->Merge(key, {true, revision, revision, revision, 1, 0}, value);
+      }
+      state->EndBlock();
+      ASSERT_TRUE(random() % 5 != 0 || state->Flush().ok());
+    }
+    EXPECT_EQ(ScanAll(*state), ScanAll(model));
+  }
+}
+
+TEST(StateTest, AnUpdateOfARecentKeyReadsNoFile) {
+  const TempDirectory dir;
+  const auto state = OpenState(dir.path(), 1 << 20);
+  Revision revision = 0;
+  const auto update = [&](const std::string& key) {
+    const std::uint64_t before = state->loaded_bytes();
+    (void)state->GetHead(key);
+    ++revision;
+    state->Merge(key, {true, revision, revision, revision, 1, 0}, "value");
+    state->EndBlock();
+    EXPECT_TRUE(state->Flush().ok());
+    return state->loaded_bytes() > before;
+  };
+  for (const char* const key : {"w", "x", "y", "z"}) {
+    update(key);
+  }
+  EXPECT_FALSE(update("x"));
+  EXPECT_TRUE(update("w")) << "the cache has three overlays";
 }
 
 TEST(StateTest, ReadOnlyMakesNoState) {
