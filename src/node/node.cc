@@ -115,6 +115,7 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
                  trace_.Synced(write, took);
                  metrics_->Synced(took);
                  for (const BlockPtr& block : write.blocks) {
+                   memory_watch_.disk().NoteInflow(block->encoded.size());
                    metrics_->Stored(block->requests.size(), block->encoded.size());
                  }
                },

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "storage/files/files.h"
+#include "storage/files/pacing.h"
 
 namespace cairn::storage {
 namespace {
@@ -36,8 +37,9 @@ Status DeleteCheckpoints(const std::string& directory, std::string_view ending, 
     if (slot >= below) {
       break;
     }
-    if (Status deleted = DeleteDurably(CheckpointPath(directory, slot).append(ending));
-        !deleted.ok()) {
+    const std::string path = CheckpointPath(directory, slot).append(ending);
+    const GradualDeletion gradual(path);
+    if (Status deleted = DeleteDurably(path); !deleted.ok()) {
       return deleted;
     }
   }

@@ -11,12 +11,13 @@
 #include "base/common/check.h"
 #include "base/common/limits.h"
 #include "storage/checkpoints/checkpoint_folder.h"
+#include "storage/files/pacing.h"
 
 namespace cairn::storage {
 namespace {
 
-/// The kernel is told to write so many bytes at a time. Otherwise they would pile up, and a sync of the
-/// ledger would wait behind all of them.
+/// The kernel is told to write so many bytes at a time, once it has written the previous ones. Otherwise they
+/// would pile up, and a sync of the ledger would wait behind all of them.
 constexpr std::uint64_t kCheckpointWritebackBytes = std::uint64_t{1} << 20;
 /// A node below the floor takes no blocks, and so none that prunes. The margin is for the blocks until then.
 constexpr std::uint64_t kFreeBesideACheckpoint = kDiskFloorBytes + (std::uint64_t{8} << 20);
@@ -70,10 +71,12 @@ Result<std::shared_ptr<CheckpointFile>> NewCheckpoint::Write(const std::string& 
   }
   NewCheckpoint& made = *created.value();
   std::uint64_t offset = 0;
+  Pacer pacer;
   const Result<checkpoint::IndexPtr> index = checkpoint::Write(source, [&](std::string_view bytes) {
     if (goes_on && !goes_on(bytes.size())) {
       return Status::Unavailable("the writing of " + made.path_ + " was stopped.");
     }
+    pacer.Wrote(bytes.size());
     return made.Store(bytes, std::exchange(offset, offset + bytes.size()));
   });
   if (!index.ok()) {
@@ -111,7 +114,11 @@ Status NewCheckpoint::Store(std::string_view bytes, std::uint64_t offset) {
   unsent_ += bytes.size();
   Status written = WriteAt(file_, path_, bytes, offset);
   if (unsent_ >= kCheckpointWritebackBytes) {
-    (void)::sync_file_range(file_.get(), 0, 0, SYNC_FILE_RANGE_WRITE);  // The sync reports errors.
+    // A call that waits takes the errors of earlier writes, and the final sync no longer reports them.
+    constexpr unsigned kFlags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE;
+    if (written.ok() && ::sync_file_range(file_.get(), 0, 0, kFlags) != 0 && errno != ENOSYS) {
+      written = SystemError("write", path_, errno);
+    }
     unsent_ = 0;
     return written.ok() ? CheckRoomForCheckpoint(file_, path_) : written;
   }

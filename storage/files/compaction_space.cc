@@ -5,6 +5,7 @@
 
 #include "base/common/limits.h"
 #include "rocksdb/sst_file_manager.h"
+#include "storage/files/pacing.h"
 
 namespace cairn::storage {
 namespace {
@@ -80,7 +81,7 @@ std::unique_ptr<rocksdb::Env> LimitCompactions(std::unique_ptr<rocksdb::Env> env
                                                const std::string& path, bool is_real_disk,
                                                rocksdb::DBOptions* options) {
   // A manager also deletes the tables. A database may stay open until the exit.
-  static auto* const shared = new FileManager(rocksdb::NewSstFileManager(rocksdb::Env::Default()));
+  static auto* const shared = new FileManager(rocksdb::NewSstFileManager(PacedEnv()));
   options->sst_file_manager =
       is_real_disk ? *shared : FileManager(rocksdb::NewSstFileManager(env.get()));
   options->sst_file_manager->SetCompactionBufferSize(kLimitOffset);

@@ -11,6 +11,7 @@
 
 #include "base/common/fatal.h"
 #include "storage/files/files.h"
+#include "storage/files/pacing.h"
 
 namespace cairn::storage {
 namespace {
@@ -405,7 +406,7 @@ IOStatus WatchedFiles::LockFile(const std::string& path, const IOOptions& option
 
 std::unique_ptr<rocksdb::Env> WatchedEnv(rocksdb::Env* env,
                                          const std::shared_ptr<Refusals>& refusals) {
-  const auto below = (env != nullptr ? env : rocksdb::Env::Default())->GetFileSystem();
+  const auto below = (env != nullptr ? env : PacedEnv())->GetFileSystem();
   return rocksdb::NewCompositeEnv(std::make_shared<WatchedFiles>(below, refusals));
 }
 

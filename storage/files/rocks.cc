@@ -14,6 +14,7 @@
 #include "rocksdb/table.h"
 #include "storage/files/background_work.h"
 #include "storage/files/files.h"
+#include "storage/files/pacing.h"
 
 #if __has_include("rocksdb/advanced_cache.h")  // RocksDB 9 defines Cache there.
 #include "rocksdb/advanced_cache.h"
@@ -66,6 +67,7 @@ rocksdb::Status CheckTable(const std::string& path, const rocksdb::Options& opti
 
 rocksdb::Options BaseOptions(const RocksSizes& sizes) {
   rocksdb::Options options;
+  options.env = PacedEnv();
   SetUpBackgroundWork(&options);
   // A compaction writes in small pieces, so that a sync does not wait long behind one.
   options.writable_file_max_buffer_size = std::size_t{128} << 10;

@@ -10,6 +10,8 @@
 #include <utility>
 
 #include "base/common/limits.h"
+#include "base/system/clock.h"
+#include "storage/files/pacing.h"
 
 namespace cairn::node {
 namespace {
@@ -18,6 +20,8 @@ constexpr Micros kWeighEvery = 5 * kSecond;
 constexpr Micros kDiskComplaintEvery = 60 * kSecond;
 constexpr Micros kSlowMedian = 100'000;
 constexpr Micros kSlowWorst = kSecond;
+/// With less free space, background work must free space as fast as it can.
+constexpr std::uint64_t kRoomForPacing = 4 * kDiskReserveBytes;
 
 /// "vda1", or "8:1" if the kernel names no device.
 std::string DeviceOf(const std::string& path) {
@@ -47,6 +51,12 @@ double Milliseconds(Micros duration) { return static_cast<double>(duration) / 10
 
 DiskWatch::DiskWatch(std::string directory)
     : directory_(std::move(directory)), device_(DeviceOf(directory_)) {}
+
+void DiskWatch::NoteInflow(std::size_t bytes) const {
+  if (has_spare_room_) {
+    storage::NoteInflow(bytes, system::MonotonicNow());
+  }
+}
 
 std::optional<std::string> DiskWatch::Complaint(Micros now) {
   if (syncs_.empty() || now - weighed_at_ < kWeighEvery) {
@@ -80,6 +90,7 @@ replica::Room DiskWatch::LookForRoom(Micros now, std::uint64_t kept) {
   }
   free_bytes_ = static_cast<std::uint64_t>(disk.f_bavail) * disk.f_frsize;
   room_ = RoomFor(free_bytes_, kept, room_);
+  has_spare_room_ = free_bytes_ >= kept + kRoomForPacing;
   return room_;
 }
 

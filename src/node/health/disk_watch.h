@@ -18,6 +18,8 @@ class DiskWatch {
 
   /// Records how long a commit took to become durable.
   void Note(Micros took) { syncs_.push_back(took); }
+  /// Reports a committed block to the pacing (storage/files/pacing.h), unless the disk is short of space.
+  void NoteInflow(std::size_t bytes) const;
   /// Returns a sentence with device, median and worst sync if syncs were slow since the last call;
   /// at most once a minute.
   std::optional<std::string> Complaint(Micros now);
@@ -37,6 +39,7 @@ class DiskWatch {
   Micros complained_at_ = 0;
   Micros looked_at_ = 0;
   std::uint64_t free_bytes_ = 0;
+  bool has_spare_room_ = false;
   replica::Room room_ = replica::Room::kFree;
 };
 

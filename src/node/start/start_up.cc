@@ -116,6 +116,9 @@ class Start {
 
   Status OpenLedger() {
     storage::Ledger::Options options;
+    // With equal buffers, all nodes would flush at the same block.
+    options.write_buffer_bytes -=
+        options.write_buffer_bytes / 16 * ((durable_.directory.identity().node - 1) % 5);
     options.on_damage = [restart = talk_.restart](const Status& why) { restart(why.message()); };
     options.on_reclaim_failure = [say = talk_.say](const Status& why) { say(why.message()); };
     auto opened = storage::OpenOrSalvage(&durable_.directory, chain::MakeGenesis(durable_.genesis),

@@ -1,0 +1,150 @@
+#include "storage/files/pacing.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <cmath>
+#include <csignal>
+#include <filesystem>
+#include <memory>
+#include <thread>
+#include <utility>
+
+#include "base/system/clock.h"
+#include "rocksdb/env.h"
+#include "rocksdb/file_system.h"
+
+namespace cairn::storage {
+namespace {
+
+constexpr std::size_t kMebibyte = std::size_t{1} << 20;
+/// The inflow is a moving average over this time. Pacing ends this long after the last commit.
+constexpr Micros kInflowWindow = kSecond / 4;
+/// A compaction may write several times the inflow.
+constexpr double kPaceOverInflow = 8;
+constexpr double kSlowestPace = 64;  // MiB a second
+constexpr Micros kDeletionSpeedup = 5;
+
+std::atomic<double> inflow_in_window = 0;  // bytes
+std::atomic<Micros> last_inflow = 0;
+
+void SleepMicros(Micros time) { std::this_thread::sleep_for(std::chrono::microseconds(time)); }
+
+/// The kernel grants a write lease only if no other descriptor has the file open.
+bool IsOpenOnlyHere(const FileDescriptor& file) {
+  // An open through /proc would break the lease, and the default signal for that ends the process.
+  return ::fcntl(file.get(), F_SETSIG, SIGURG) == 0 &&
+         ::fcntl(file.get(), F_SETLEASE, F_WRLCK) == 0 &&
+         ::fcntl(file.get(), F_SETLEASE, F_UNLCK) == 0;
+}
+
+class PacedFile final : public rocksdb::FSWritableFileOwnerWrapper {
+ public:
+  using FSWritableFileOwnerWrapper::Append;
+  using FSWritableFileOwnerWrapper::FSWritableFileOwnerWrapper;
+  using FSWritableFileOwnerWrapper::PositionedAppend;
+
+  rocksdb::IOStatus Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
+                           rocksdb::IODebugContext* context) override {
+    return Paced(data, target()->Append(data, options, context));
+  }
+  rocksdb::IOStatus PositionedAppend(const rocksdb::Slice& data, std::uint64_t offset,
+                                     const rocksdb::IOOptions& options,
+                                     rocksdb::IODebugContext* context) override {
+    return Paced(data, target()->PositionedAppend(data, offset, options, context));
+  }
+
+ private:
+  rocksdb::IOStatus Paced(const rocksdb::Slice& data, rocksdb::IOStatus status) {
+    pacer_.Wrote(data.size());
+    return status;
+  }
+
+  Pacer pacer_;
+};
+
+class PacedFiles final : public rocksdb::FileSystemWrapper {
+ public:
+  PacedFiles() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
+  [[nodiscard]] const char* Name() const override { return "PacedFiles"; }
+
+  rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
+                                    std::unique_ptr<rocksdb::FSWritableFile>* result,
+                                    rocksdb::IODebugContext* context) override {
+    rocksdb::IOStatus status = target()->NewWritableFile(path, options, result, context);
+    if (status.ok() && (path.ends_with(".sst") || path.ends_with(".blob"))) {
+      *result = std::make_unique<PacedFile>(std::move(*result));
+    }
+    return status;
+  }
+  rocksdb::IOStatus DeleteFile(const std::string& path, const rocksdb::IOOptions& options,
+                               rocksdb::IODebugContext* context) override {
+    const GradualDeletion gradual(path);
+    return target()->DeleteFile(path, options, context);
+  }
+};
+
+}  // namespace
+
+void NoteInflow(std::size_t bytes, Micros now) {
+  const Micros age = now - std::min(now, last_inflow.exchange(now));
+  const double decay = std::exp(-static_cast<double>(age) / kInflowWindow);
+  inflow_in_window = inflow_in_window * decay + static_cast<double>(bytes);
+}
+
+Micros TimePerMebibyte(Micros now) {
+  if (const Micros last = last_inflow; last == 0 || now >= last + kInflowWindow) {
+    return 0;
+  }
+  const double inflow = inflow_in_window / kMebibyte * kSecond / kInflowWindow;
+  return static_cast<Micros>(kSecond / std::max(kSlowestPace, kPaceOverInflow * inflow));
+}
+
+void Pacer::Wrote(std::size_t bytes) {
+  if (bytes_ += bytes; bytes_ < kMebibyte) {
+    return;
+  }
+  const Micros now = system::MonotonicNow();
+  const Micros due = since_ + TimePerMebibyte(now) * std::exchange(bytes_, 0) / kMebibyte;
+  since_ = std::max(now, due);
+  SleepMicros(since_ - now);
+}
+
+GradualDeletion::GradualDeletion(std::string path) : path_(std::move(path)) {
+  if (TimePerMebibyte(system::MonotonicNow()) != 0) {
+    file_ = FileDescriptor(::open(path_.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  }
+}
+
+// After any error, the close frees the rest at once.
+GradualDeletion::~GradualDeletion() {
+  struct stat info{};
+  constexpr auto kStep = static_cast<off_t>(kMebibyte);
+  if (!file_.valid() || ::fstat(file_.get(), &info) != 0 || info.st_nlink > 0 ||
+      info.st_size <= kStep || !IsOpenOnlyHere(file_)) {
+    return;
+  }
+  // A power loss must not bring the name back with a shortened file.
+  if (!SyncDirectory(std::filesystem::path(path_).parent_path()).ok()) {
+    return;
+  }
+  for (off_t size = info.st_size - kStep; size > 0; size -= kStep) {
+    const Micros pause = TimePerMebibyte(system::MonotonicNow()) / kDeletionSpeedup;
+    if (pause == 0 || ::ftruncate(file_.get(), size) != 0) {
+      return;
+    }
+    SleepMicros(pause);
+  }
+}
+
+rocksdb::Env* PacedEnv() {
+  // A database may stay open until the exit.
+  static auto* const env = rocksdb::NewCompositeEnv(std::make_shared<PacedFiles>()).release();
+  return env;
+}
+
+}  // namespace cairn::storage
