@@ -141,8 +141,14 @@ void Ledger::Impl::SyncOrStop(rocksdb::WriteBatch* batch, const HeadRecord& next
   if (next.commits == record.commits && !new_lifecycle) {
     return;  // The guard knows this head.
   }
-  // A new lifecycle goes into both records of the guard, so that neither admits an older program.
-  for (int left = new_lifecycle ? 2 : 1; left > 0; --left) {
+  // A new lifecycle goes into both records of the guard, so that neither admits an older program. A base
+  // that only rises keeps no further program out.
+  Lifecycle risen = record.lifecycle;
+  if (risen.base > 0) {
+    risen.base = next.lifecycle.base;
+    risen.digest = next.lifecycle.digest;
+  }
+  for (int left = next.lifecycle != risen ? 2 : 1; left > 0; --left) {
     const Status status =
         guard->Write({next.commits, next.head, next}, sync_guard || new_lifecycle);
     if (!status.ok()) {
