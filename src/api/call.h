@@ -28,6 +28,8 @@ struct Hello {};
 /// A put or delete, applied exactly once for each (client, sequence).
 struct Write {
   Request request;
+  /// The caller may read the rest of the result from the past. This hint is not sent over a network.
+  bool may_read_result = false;
 };
 /// A linearizable read.
 struct Read {

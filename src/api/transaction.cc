@@ -158,6 +158,13 @@ bool AnyOperation(const Transaction& transaction,
          std::ranges::any_of(transaction.otherwise, any);
 }
 
+bool ReturnsEntries(const TxnOperation& operation) {
+  const auto* const put = std::get_if<TxnPut>(&operation);
+  const auto* const del = std::get_if<TxnDelete>(&operation);
+  return std::holds_alternative<TxnGet>(operation) || (put != nullptr && put->previous) ||
+         (del != nullptr && del->previous);
+}
+
 bool IsReadOnly(const Transaction& transaction) {
   return !AnyOperation(transaction, [](const TxnOperation& operation) {
     return std::holds_alternative<TxnPut>(operation) ||

@@ -111,6 +111,9 @@ struct TxnResult {
 [[nodiscard]] bool AnyOperation(const Transaction& transaction,
                                 const std::function<bool(const TxnOperation& operation)>& is_true);
 
+/// Whether it is a get, or asks for what it replaces.
+[[nodiscard]] bool ReturnsEntries(const TxnOperation& operation);
+
 /// Whether neither branch has a put or a delete.
 [[nodiscard]] bool IsReadOnly(const Transaction& transaction);
 

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/common/check.h"
 #include "base/common/fatal.h"
 #include "storage/directory/base.h"
 #include "storage/directory/damage.h"
@@ -46,6 +47,13 @@ const kv::Base& DiskStorage::Base() {
 }
 
 Result<kv::Table*> DiskStorage::OpenIndex() {
+  CAIRN_CHECK(!worker_.IsBusy(), "the index is opened after the earlier work on it");
+  if (auto table = std::exchange(opened_, std::nullopt)) {
+    if (!table->ok()) {
+      return table->status();
+    }
+    index_ = std::move(*table).value();
+  }
   if (index_ != nullptr) {
     return index_.get();
   }
@@ -58,16 +66,13 @@ Result<kv::Table*> DiskStorage::OpenIndex() {
     StopNow(Status::Integrity(handled.message));
   };
   // The cache is small, because a row that is read is written again at once, and then is in the overlay.
-  auto table =
-      storage::State::Open(durable_->directory.path(), {.read_bytes = std::size_t{256} << 10,
-                                                        .is_scanned = true,
-                                                        .name = kIndexFolder,
-                                                        .on_damage = on_damage});
-  if (!table.ok()) {
-    return table.status();
-  }
-  index_ = std::move(table).value();
-  return index_.get();
+  worker_.Post([this, on_damage, directory = durable_->directory.path()] {
+    opened_ = storage::State::Open(directory, {.read_bytes = std::size_t{256} << 10,
+                                               .is_scanned = true,
+                                               .name = kIndexFolder,
+                                               .on_damage = on_damage});
+  });
+  return Status::Unavailable("this node is opening its index of versions");
 }
 
 Status DiskStorage::DiscardIndex() {
@@ -86,10 +91,14 @@ void DiskStorage::ShrinkIndex() {
 }
 
 void DiskStorage::DeleteIndex() {
-  index_.reset();
+  shrinker_.reset();
+  if (index_ != nullptr) {
+    opened_ = std::move(index_);
+  }
   if (const Result<bool> exists = storage::Exists(durable_->directory.Sub(kIndexFolder));
-      exists.ok() && exists.value()) {
-    deleter_.Post([directory = durable_->directory.path()] {
+      opened_ || (exists.ok() && exists.value())) {
+    worker_.Post([this, directory = durable_->directory.path()] {
+      opened_.reset();
       if (const Status deleted = storage::DeleteDerived(directory, kIndexFolder); !deleted.ok()) {
         spdlog::warn("the old index of versions stays: {}", deleted.message());
       }

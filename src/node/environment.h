@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "base/system/clock.h"
 #include "base/system/worker.h"
@@ -36,8 +37,8 @@ class DiskStorage final : public engine::Storage {
   void DeferIndexMerges(bool defers) override { index_->DeferMerges(defers); }
   void ShrinkIndex() override;
   void DeleteIndex() override;
-  [[nodiscard]] bool IsReclaimingIndex() const override {
-    return (shrinker_ != nullptr && !shrinker_->is_deferred()) || deleter_.IsBusy();
+  [[nodiscard]] bool IsIndexBusy() const override {
+    return (shrinker_ != nullptr && !shrinker_->is_deferred()) || worker_.IsBusy();
   }
 
   /// Advances the shrinking of the index. Call it in each turn.
@@ -50,7 +51,9 @@ class DiskStorage final : public engine::Storage {
   kv::Base base_;
   std::unique_ptr<storage::State> index_;
   std::unique_ptr<storage::StateEraser> shrinker_;
-  system::Worker deleter_;
+  // An index that the engine does not use. It belongs to the worker while that is busy.
+  std::optional<Result<std::unique_ptr<storage::State>>> opened_;
+  system::Worker worker_;  // Opens and deletes the index.
 };
 
 }  // namespace cairn::node

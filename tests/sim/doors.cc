@@ -198,7 +198,8 @@ void Doors::Arrive(const std::shared_ptr<State>& line, const api::ClientCall& ca
 void Doors::Execute(NodeId node, api::CallBody body, std::function<void(api::ReplyBody)> on_reply) {
   const bool is_like_etcd = random_.Chance(etcd_share_);
   if (const auto* write = std::get_if<api::Write>(&body)) {
-    world_->Write(node, write->request, std::move(on_reply), is_like_etcd && loss_ > 0);
+    world_->Write(node, write->request, std::move(on_reply), is_like_etcd && loss_ > 0,
+                  write->may_read_result);
     return;
   }
   auto* const range = std::get_if<api::RangeCall>(&body);

@@ -107,6 +107,9 @@ void OpDriver::Send(api::CallBody call) {
 void OpDriver::CutResult(api::Answer* answer) {
   const Result<api::TxnResult> whole = api::DecodeResult(answer->value);
   if (!whole.ok() || random_->Chance(0.2)) {
+    if (whole.ok()) {
+      world_->Note(Situation::kResultLost);
+    }
     answer->value.clear();
     return;
   }

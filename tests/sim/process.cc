@@ -191,6 +191,21 @@ std::unique_ptr<const kv::TableView> Process::Snapshot() {
   return copy;
 }
 
+// As on a real node, the first call only begins to open it.
+Result<kv::Table*> Process::OpenIndex() {
+  if (!std::exchange(is_index_open_, true)) {
+    return Status::Unavailable("the index is being opened");
+  }
+  return &node_.index;
+}
+
+void Process::DeleteIndex() {
+  if (std::exchange(is_index_open_, false)) {
+    world_.Note(Situation::kOpenIndexDeleted);
+  }
+  node_.index = {};
+}
+
 Status Process::DiscardIndex() {
   node_.index = {};
   return Status::Ok();

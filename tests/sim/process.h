@@ -42,12 +42,12 @@ class Process final : engine::TurnHost, engine::Clock, engine::Storage {
   const kv::Base& Base() override;
   std::unique_ptr<const kv::TableView> Snapshot() override;
   std::uint64_t SnapshotGeneration() override { return node_.machine->applied() / 16; }
-  Result<kv::Table*> OpenIndex() override { return &node_.index; }
+  Result<kv::Table*> OpenIndex() override;
   Status DiscardIndex() override;
   void DeferIndexMerges(bool /*defers*/) override {}
   void ShrinkIndex() override {}
-  void DeleteIndex() override { node_.index = {}; }
-  [[nodiscard]] bool IsReclaimingIndex() const override { return false; }
+  void DeleteIndex() override;
+  [[nodiscard]] bool IsIndexBusy() const override { return false; }
 
   /// Serves a Hello, or spends the time that a call for the chain takes.
   std::size_t Serve(engine::InboundCall& call);
@@ -63,6 +63,7 @@ class Process final : engine::TurnHost, engine::Clock, engine::Storage {
   bool is_in_lost_era_ = false;
   Slot applied_ = 0;  // These two are noted before Apply.
   std::size_t unwritten_ = 0;
+  bool is_index_open_ = false;
   engine::Environment env_;
   MemoryDoor door_{&world_, &env_, &random_};
   engine::Turn turn_{node_.replica.get(), this};

@@ -162,7 +162,7 @@ void World::ScheduleTick(NodeId id) {
         Clock(node) >= node.replica->NextHeartbeat()) {
       Happen(id, [this, id](replica::Replica& replica) {
         if ((now_ / kSecond + id) % 4 == 0) {
-          replica.NoteWatched();
+          replica.NoteWatched(kSecond);
         }
         replica.Tick(Clock(nodes_.at(id)), kWallStart + now_ + nodes_.at(id).clock_offset);
         WantHeads(&replica);
@@ -360,10 +360,17 @@ bool World::Call(NodeId id, engine::InboundCall call, OnReply on_reply) {
   if (!Up(id)) {
     return false;
   }
+  constexpr Revision kLaggingWatch = 32;
   Process* const process = nodes_.at(id).process.get();
   const auto* const write = std::get_if<api::Write>(&call.body);
   const std::size_t bytes =
       write != nullptr ? write->request.key.size() + write->request.value.size() : 0;
+  if (const auto* const range = std::get_if<api::RangeCall>(&call.body);
+      range != nullptr && range->view == api::View::kChanges &&
+      range->revision + kLaggingWatch < machine(id).revision() &&
+      !process->calls().index().HasReached(0)) {
+    Note(Situation::kWatchLaggedWithoutIndex);
+  }
   call.address = process->door().Open(std::move(on_reply));
   auto take = [process, waiting = std::move(call)](replica::Replica&) mutable {
     process->calls().Take(std::move(waiting));
@@ -373,7 +380,11 @@ bool World::Call(NodeId id, engine::InboundCall call, OnReply on_reply) {
 }
 
 bool World::Ask(NodeId id, api::CallBody body, OnAnswer on_answer, bool awaits_apply) {
-  return Call(id, {.address = {}, .body = std::move(body), .awaits_apply = awaits_apply},
+  return Call(id,
+              {.address = {},
+               .body = std::move(body),
+               .awaits_apply = awaits_apply,
+               .needs_authors = !awaits_apply},
               [this, id, called = now_, done = std::move(on_answer)](const api::ReplyBody& reply) {
                 const auto& answer = std::get<api::Answer>(reply);
                 if (options_.trace != nullptr) {
@@ -385,7 +396,8 @@ bool World::Ask(NodeId id, api::CallBody body, OnAnswer on_answer, bool awaits_a
               });
 }
 
-bool World::Write(NodeId id, const Request& request, OnAnswer on_answer, bool awaits_apply) {
+bool World::Write(NodeId id, const Request& request, OnAnswer on_answer, bool awaits_apply,
+                  bool may_read_result) {
   if (!Up(id)) {
     return false;
   }
@@ -409,7 +421,7 @@ bool World::Write(NodeId id, const Request& request, OnAnswer on_answer, bool aw
     Trace("call at " + std::to_string(id) + ": write " + request.key + " (" +
           std::to_string(request.client) + ", " + std::to_string(request.sequence) + ")");
   }
-  Ask(id, api::Write{request}, std::move(check), awaits_apply);
+  Ask(id, api::Write{request, may_read_result}, std::move(check), awaits_apply);
   WriteAtLostEra(id, request);
   return true;
 }

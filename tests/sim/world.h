@@ -201,7 +201,8 @@ class World {
   using OnAnswer = std::function<void(const api::Answer&)>;
   using OnReply = std::function<void(api::ReplyBody)>;
   bool Call(NodeId node, engine::InboundCall call, OnReply on_reply);
-  bool Write(NodeId node, const Request& request, OnAnswer on_answer, bool awaits_apply = false);
+  bool Write(NodeId node, const Request& request, OnAnswer on_answer, bool awaits_apply = false,
+             bool may_read_result = false);
   bool Read(NodeId node, const std::string& key, OnAnswer on_answer);
   bool AskLease(NodeId node, const api::LeaseCall& lease, OnAnswer on_answer);
   /// These four also return false if the node's program does not know the call.

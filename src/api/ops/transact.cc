@@ -39,6 +39,16 @@ bool Overlap(const api::KeySpan& one, const api::KeySpan& other) {
   return begins_before_end(one, other) && begins_before_end(other, one);
 }
 
+/// Whether a node may leave entries out of the result. It never leaves out one entry of the present.
+bool MayBeCut(const api::Transaction& transaction) {
+  int entries = 0;
+  return api::AnyOperation(transaction, [&entries](const api::TxnOperation& operation) {
+    const auto* const get = std::get_if<api::TxnGet>(&operation);
+    return api::ReturnsEntries(operation) &&
+           (++entries > 1 || KeysOf(operation).to || (get != nullptr && get->revision != 0));
+  });
+}
+
 /// Filters, sorts and cuts all entries of a range. True if the limit has left some out.
 bool Reshape(const Shape& shape, std::vector<api::Entry>* entries) {
   std::erase_if(*entries, [&](const api::Entry& entry) {
@@ -117,7 +127,11 @@ void Transact::Send() {
             .stale = *stale_read_, .goes_on = true, .transaction = std::move(request.value)},
         terms()));
   }
-  Await(&write_.emplace(session_, std::move(request), terms()));
+  Write& write = write_.emplace(session_, std::move(request), terms());
+  if (defers_values_ || MayBeCut(transaction_)) {
+    write.ExpectToReadResult();
+  }
+  Await(&write);
 }
 
 void Transact::TakeAnswer() {

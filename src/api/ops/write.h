@@ -29,6 +29,8 @@ class Write final : public Op {
   [[nodiscard]] bool applied() const override;
   /// Its client is 0 until it is numbered.
   [[nodiscard]] Request& request() { return std::get<api::Write>(call_).request; }
+  /// Sets api::Write::may_read_result.
+  void ExpectToReadResult() { std::get<api::Write>(call_).may_read_result = true; }
 
   // A driver that keeps several transmissions open uses these in place of Next: Number, then for each
   // transmission Stamp, call() and Sent, and Take for each reply, until ended() or Cancel.

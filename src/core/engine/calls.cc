@@ -6,10 +6,6 @@
 namespace cairn::engine {
 namespace {
 
-/// For this long after a write that awaits its application, the leader reports decisions to this node at
-/// once. Otherwise a follower learns them from the next block or heartbeat.
-constexpr Micros kExpectWritesFor = 60 * kSecond;
-
 bool ReadsTheStore(const api::CallBody& call) {
   return std::holds_alternative<api::Read>(call) || std::holds_alternative<api::StaleRead>(call) ||
          std::holds_alternative<api::RangeCall>(call);
@@ -34,14 +30,14 @@ bool AwaitsALeader(const api::CallBody& call) {
          std::holds_alternative<api::HeadCall>(call) || (range != nullptr && !range->stale);
 }
 
-/// Whether the caller will probably read what the next changes replace: previous values, the result of a
-/// transaction, or further pages of a list.
+/// Whether the caller will probably read what the next changes replace: previous values, the rest of a
+/// transaction's result, or further pages of a list.
 bool LeadsToRecentReads(const InboundCall& call) {
   if (const auto* const range = std::get_if<api::RangeCall>(&call.body)) {
     return range->with_previous || (!call.needs_authors && range->limit > 1);
   }
   const auto* const write = std::get_if<api::Write>(&call.body);
-  return !call.needs_authors && write != nullptr && write->request.op == Op::kTxn;
+  return !call.needs_authors && write != nullptr && write->may_read_result;
 }
 
 }  // namespace
@@ -73,7 +69,9 @@ replica::Token Calls::Begin(const InboundCall& call, RequestKind kind) {
   const auto* const manage = std::get_if<api::ManageCall>(&call.body);
   const bool awaits_apply = call.awaits_apply && (kind == RequestKind::kWrite ||
                                                   (manage != nullptr && manage->changes_members()));
-  expects_writes_until_ = awaits_apply ? now + kExpectWritesFor : expects_writes_until_;
+  if (awaits_apply) {  // A leader before 0.6 does not conclude this from a forwarded write.
+    replica_->NoteWatched(replica::kWatchedAfterWrite);
+  }
   return open_.emplace(NewToken(), OpenRequest{call.address, kind, now, awaits_apply}).first->first;
 }
 
@@ -102,8 +100,8 @@ bool Calls::Answer(replica::LocalAnswer answer) {
 void Calls::EndTurn() {
   Clients& clients = *env_->clients;
   const Micros now = env_->clock->Now();
-  if (now < expects_writes_until_ || watches_.size() > 0) {
-    replica_->NoteWatched();
+  if (!held_.empty() || watches_.size() > 0) {
+    replica_->NoteWatched(watches_.size() > 0 ? kSecond : replica::kWatchedAfterWrite);
   }
   if (!held_.empty()) {
     const bool is_disk_full = replica_->LeaderHint() != 0 && !replica_->Learns();
@@ -133,8 +131,9 @@ void Calls::EndTurn() {
 
 void Calls::WorkAhead() {
   const Micros began = env_->clock->Now();
-  // A watch that falls behind needs the index, and an index below the base must free its space.
-  if (ahead_.IsDue(began) && (replica_->IsIdle() || watches_.size() > 0 || index_.IsSeeding())) {
+  // A watch that has fallen behind may do so again, and an index below the base must free its space.
+  if (ahead_.IsDue(began) &&
+      (replica_->IsIdle() || (watches_.size() > 0 && index_.IsNeeded()) || index_.IsSeeding())) {
     index_.WorkAhead(env_->clock->Limit(kAheadTime));
     ahead_.Took(began, env_->clock->Now());
   }

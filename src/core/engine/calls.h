@@ -73,7 +73,6 @@ class Calls {
   std::unordered_map<replica::Token, OpenRequest> open_;
   std::vector<InboundCall> paused_;  // These reads wait for the end of a half-applied block.
   HeldWrites held_{env_->clients};
-  Micros expects_writes_until_ = 0;
   RangeReplies replies_{env_};
   IndexKeeper index_{env_, &replies_};
   Reads reads_{env_, &replies_, &index_};

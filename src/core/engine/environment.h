@@ -40,15 +40,16 @@ class Storage {
   [[nodiscard]] virtual std::unique_ptr<const kv::TableView> Snapshot() = 0;
   [[nodiscard]] virtual std::uint64_t SnapshotGeneration() = 0;
 
-  /// Opens or creates the table of the version index. Returns kIntegrity if it is damaged.
+  /// Opens or creates the table of the version index. Returns kIntegrity if it is damaged, and kUnavailable
+  /// if the work continues in the background: ask again when IsIndexBusy is false.
   [[nodiscard]] virtual Result<kv::Table*> OpenIndex() = 0;
   /// Closes the table and sets it aside, so that the next OpenIndex returns an empty one.
   virtual Status DiscardIndex() = 0;
   virtual void DeferIndexMerges(bool defers) = 0;
-  /// These two free space in the background, while IsReclaimingIndex is true.
+  /// These two free space in the background, while IsIndexBusy is true. The second closes the table.
   virtual void ShrinkIndex() = 0;
   virtual void DeleteIndex() = 0;
-  [[nodiscard]] virtual bool IsReclaimingIndex() const = 0;
+  [[nodiscard]] virtual bool IsIndexBusy() const = 0;
 };
 
 /// Nodes use the defaults. The simulator uses small sizes, so that a few keys exceed them.

@@ -23,17 +23,49 @@ constexpr Revision kRevisionsPerSweep = kv::kSweptRows / 4;
 
 }  // namespace
 
-Status IndexKeeper::Open() {
-  if (env_->storage->IsReclaimingIndex()) {
-    return Status::Unavailable(
-        "this node is deleting its old index of versions: ask again in a moment");
+IndexKeeper::IndexKeeper(const Environment* env, RangeReplies* replies)
+    : env_(env),
+      replies_(replies),
+      history_(env->machine, &index_, std::bind_front(&Storage::ReadBlock, env->storage),
+               std::bind_front(&Storage::ReadBlockBytes, env->storage)),
+      reclaimed_for_(env->storage->Base().slot) {
+  history_.SetBase(env->storage->Base());
+}
+
+bool IndexKeeper::Open() {
+  if (env_->storage->IsIndexBusy()) {
+    return false;
   }
   Status status = OpenStored();
   if (status.code() == Code::kIntegrity) {
     status = env_->storage->DiscardIndex();
-    return status.ok() ? OpenStored() : status;
+    status = status.ok() ? OpenStored() : status;
   }
-  return status;
+  if (!status.ok() && status.code() != Code::kUnavailable) {
+    // The next attempt is left to the next call.
+    read_error_ = status;
+    is_wanted_ = false;
+    needed_until_ = current_until_ = 0;
+    for (Waiting& waiting : std::exchange(waiting_, {})) {
+      replies_->EndWait(std::move(waiting.call), status);
+    }
+  }
+  return status.ok();
+}
+
+void IndexKeeper::DeleteIfOutdated() {
+  // Seeding would have to begin again after each move of the base, and so might never end.
+  const Slot base = env_->storage->Base().slot;
+  const bool is_outdated = table_ == nullptr
+                               ? reclaimed_for_ != base
+                               : opened_at_ != base && index_.slot() < base && !IsNeeded();
+  if (is_outdated && !env_->storage->IsIndexBusy()) {
+    table_ = nullptr;
+    index_ = kv::VersionIndex(&blank_);
+    defers_merges_ = false;
+    reclaimed_for_ = base;
+    env_->storage->DeleteIndex();
+  }
 }
 
 Status IndexKeeper::OpenStored() {
@@ -60,21 +92,17 @@ Status IndexKeeper::OpenStored() {
   }
   reclaimed_for_ = 0;  // The last process run may have ended before the files had shrunk.
   table_ = table.value();
-  history_.emplace(env_->machine, &index_.emplace(std::move(index)),
-                   std::bind_front(&Storage::ReadBlock, storage),
-                   std::bind_front(&Storage::ReadBlockBytes, storage));
-  history_->SetBase(storage->Base());
+  index_ = std::move(index);
+  opened_at_ = base;
   return Status::Ok();
 }
 
 Result<api::RangePart> IndexKeeper::Read(const api::RangeCall& range, const kv::PartLimits& limits,
                                          const TimeIsUp& time_is_up) {
-  if (Status opened = index_ ? Status::Ok() : Open(); !opened.ok()) {
-    return opened;
-  }
+  is_wanted_ = true;
   CAIRN_CHECK(base_slot() == env_->storage->Base().slot, "Work has followed the base");
   const Micros now = env_->clock->Now();
-  Result<api::RangePart> part = history_->Read(range, limits);
+  Result<api::RangePart> part = history_.Read(range, limits);
   const bool lags = Lags(part.status());
   // Previous values that have needed the index once will probably need it again.
   if (range.with_previous && (lags || now < current_until_)) {
@@ -86,7 +114,7 @@ Result<api::RangePart> IndexKeeper::Read(const api::RangeCall& range, const kv::
   needed_until_ = now + kIndexNeededFor;
   // While other calls wait, only Work extends the index, so a turn's cost does not grow with their number.
   if (waiting_.empty() && CatchUp(time_is_up)) {
-    return history_->Read(range, limits);
+    return history_.Read(range, limits);
   }
   // A watch may still succeed without an index that can't read its next block.
   return range.view == api::View::kChanges ? part.status() : LagError();
@@ -95,7 +123,7 @@ Result<api::RangePart> IndexKeeper::Read(const api::RangeCall& range, const kv::
 void IndexKeeper::KeepCurrent() { current_until_ = env_->clock->Now() + kIndexCurrentFor; }
 
 bool IndexKeeper::Lags(const Status& read) const {
-  return read.code() == Code::kUnavailable && index_ && index_->slot() < env_->machine->applied();
+  return read.code() == Code::kUnavailable && index_.slot() < env_->machine->applied();
 }
 
 std::size_t IndexKeeper::WaitOrRefuse(InboundCall& call, const Status& error) {
@@ -110,19 +138,15 @@ std::size_t IndexKeeper::WaitOrRefuse(InboundCall& call, const Status& error) {
 
 void IndexKeeper::Work(Micros now, const TimeIsUp& time_is_up) {
   const kv::Base& base = env_->storage->Base();
-  if (!index_) {
-    if (reclaimed_for_ != base.slot && !env_->storage->IsReclaimingIndex()) {
-      reclaimed_for_ = base.slot;
-      env_->storage->DeleteIndex();
-    }
-    return;
-  }
   read_error_ = Status::Ok();
   needed_until_ = now < needed_until_ ? needed_until_ : 0;
   if (base_slot() != base.slot) {
-    history_->SetBase(base);
+    history_.SetBase(base);
   }
-  Prune(time_is_up);
+  DeleteIfOutdated();
+  if (table_ != nullptr) {
+    Prune(time_is_up);
+  }
   if ((!waiting_.empty() || now < current_until_ || DelaysBase()) && CatchUp(time_is_up)) {
     for (Waiting& waiting : std::exchange(waiting_, {})) {
       replies_->EndWait(std::move(waiting.call));
@@ -135,22 +159,25 @@ void IndexKeeper::Work(Micros now, const TimeIsUp& time_is_up) {
 }
 
 void IndexKeeper::WorkAhead(const TimeIsUp& time_is_up) {
-  for (bool more = index_ && CatchUp(time_is_up); more;) {
+  for (bool more = is_wanted_ && CatchUp(time_is_up); more;) {
     more = SweepOnce() && !time_is_up();
   }
 }
 
 bool IndexKeeper::CatchUp(const TimeIsUp& time_is_up) {
   const kv::StateMachine& machine = *env_->machine;
-  if (index_->revision() + kManyRevisions < machine.revision() &&
+  if (table_ == nullptr && !Open()) {
+    return false;
+  }
+  if (index_.revision() + kManyRevisions < machine.revision() &&
       !std::exchange(defers_merges_, true)) {
     env_->storage->DeferIndexMerges(true);
   }
-  for (bool more = true; more && index_->slot() < machine.applied() && !table_->MayWait();) {
+  for (bool more = true; more && index_.slot() < machine.applied() && !table_->MayWait();) {
     read_error_ = Extend();
     more = read_error_.ok() && !time_is_up();
   }
-  const bool has_caught_up = index_->slot() == machine.applied();
+  const bool has_caught_up = index_.slot() == machine.applied();
   if (has_caught_up && std::exchange(defers_merges_, false)) {
     env_->storage->DeferIndexMerges(false);
   }
@@ -158,15 +185,14 @@ bool IndexKeeper::CatchUp(const TimeIsUp& time_is_up) {
 }
 
 Status IndexKeeper::Extend() {
-  const Result<BlockPtr> block =
-      env_->storage->ReadBlock(std::max(index_->slot() + 1, base_slot()));
+  const Result<BlockPtr> block = env_->storage->ReadBlock(std::max(index_.slot() + 1, base_slot()));
   if (!block.ok()) {
     return block.status();
   }
-  if (index_->slot() < base_slot()) {
-    return index_->Seed(history_->base(), block.value()->hash, 4 * env_->sizes.swept_rows);
+  if (index_.slot() < base_slot()) {
+    return index_.Seed(history_.base(), block.value()->hash, 4 * env_->sizes.swept_rows);
   }
-  index_->AddSome(*block.value(), *env_->machine);
+  index_.AddSome(*block.value(), *env_->machine);
   return Status::Ok();
 }
 
@@ -175,37 +201,36 @@ bool IndexKeeper::SweepOnce() {
   if (!IsSweeping() || IsSeeding() || IsReclaimDue() || table_->MayWait()) {
     return false;
   }
-  index_->Sweep(base_slot(), env_->sizes.swept_rows);
+  index_.Sweep(base_slot(), env_->sizes.swept_rows);
   return true;
 }
 
 void IndexKeeper::Prune(const TimeIsUp& time_is_up) {
-  while (SweepOnce() && (swept_up_to_ += kRevisionsPerSweep) < index_->revision() &&
-         !time_is_up()) {
+  while (SweepOnce() && (swept_up_to_ += kRevisionsPerSweep) < index_.revision() && !time_is_up()) {
   }
-  swept_up_to_ = IsSweeping() ? std::min(swept_up_to_, index_->revision()) : index_->revision();
+  swept_up_to_ = IsSweeping() ? std::min(swept_up_to_, index_.revision()) : index_.revision();
   if (IsReclaimDue()) {
-    reclaimed_for_ = index_->floor();
+    reclaimed_for_ = index_.floor();
     env_->storage->ShrinkIndex();
   }
 }
 
 bool IndexKeeper::IsReclaimDue() const {
-  return index_->floor() > reclaimed_for_ && index_->IsSwept(index_->floor()) &&
-         !env_->storage->IsReclaimingIndex();
+  return index_.floor() > reclaimed_for_ && index_.IsSwept(index_.floor()) &&
+         !env_->storage->IsIndexBusy();
 }
 
 bool IndexKeeper::IsSweeping() const {
-  return index_ && !index_->IsSwept(base_slot()) && read_error_.ok();
+  return table_ != nullptr && !index_.IsSwept(base_slot()) && read_error_.ok();
 }
 
 bool IndexKeeper::IsReclaiming() const {
-  return reclaimed_for_ != env_->storage->Base().slot || env_->storage->IsReclaimingIndex();
+  return reclaimed_for_ != env_->storage->Base().slot || env_->storage->IsIndexBusy();
 }
 
 Slot IndexKeeper::HighestBase() const {
   // An index that can't read its base must not delay the next base, which may repair it.
-  return needed_until_ != 0 && read_error_.ok() ? index_->slot() : ~Slot{0};
+  return needed_until_ != 0 && read_error_.ok() ? index_.slot() : ~Slot{0};
 }
 
 bool IndexKeeper::DelaysBase() const {
@@ -223,7 +248,7 @@ void IndexKeeper::PollWaiting(Micros now) {
   }
   // Each attempt loads more blocks, so a watch of recent changes soon succeeds without the index.
   const bool retries_watches =
-      newest_watch != nullptr && !env_->machine->paused() && history_->Read(*newest_watch).ok();
+      newest_watch != nullptr && !env_->machine->paused() && history_.Read(*newest_watch).ok();
   for (Waiting& waiting : std::exchange(waiting_, {})) {
     const bool is_watch = RangeOf(waiting.call).view == api::View::kChanges;
     if (is_watch && retries_watches) {
@@ -241,9 +266,9 @@ Status IndexKeeper::LagError() const {
     return read_error_;
   }
   const std::string progress =
-      index_->slot() < base_slot()
+      index_.slot() < base_slot()
           ? "it is reading the checkpoint of slot " + text::CountText(base_slot())
-          : text::CountText(index_->slot()) + " of " + text::CountText(env_->machine->applied()) +
+          : text::CountText(index_.slot()) + " of " + text::CountText(env_->machine->applied()) +
                 " blocks";
   return Status::Unavailable(
       "node " + std::to_string(env_->node) + " is building its index of versions: " + progress +

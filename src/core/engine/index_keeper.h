@@ -1,11 +1,11 @@
 #pragma once
 // Opens, extends and sweeps the version index (core/kv/version_index.h), and holds the calls that wait for it.
 //
-// The index is created when a client first reads the history. It then grows in a small share of the node's
-// time, and at full speed while a call needs it. When the base moves, an index below the base is seeded from
-// the checkpoint, an index above it is swept, and an index that this process run has not opened is deleted.
+// Recent changes need no index. So it is opened only when a call needs it, or when the node is idle after a
+// client has read the history. It then grows while the node is idle, and at full speed while a call waits.
+// When the base moves, an index above the base is swept. One below it is seeded from the checkpoint if calls
+// have needed it lately. Otherwise it is deleted, as is an index that is not open.
 
-#include <optional>
 #include <vector>
 
 #include "core/engine/range_replies.h"
@@ -16,8 +16,7 @@ namespace cairn::engine {
 class IndexKeeper {
  public:
   /// The pointers are not owned.
-  IndexKeeper(const Environment* env, RangeReplies* replies)
-      : env_(env), replies_(replies), reclaimed_for_(env->storage->Base().slot) {}
+  IndexKeeper(const Environment* env, RangeReplies* replies);
   IndexKeeper(const IndexKeeper&) = delete;
   IndexKeeper& operator=(const IndexKeeper&) = delete;
 
@@ -28,10 +27,8 @@ class IndexKeeper {
                                             const TimeIsUp& time_is_up);
   /// Handles an error of Read: the call waits if the index lags, and is refused otherwise.
   std::size_t WaitOrRefuse(InboundCall& call, const Status& error);
-  /// See kv::History::ChangesIn. Requires: a Read has succeeded.
-  [[nodiscard]] Result<const kv::Changes*> ChangesIn(Slot slot) {
-    return history_->ChangesIn(slot);
-  }
+  /// See kv::History::ChangesIn.
+  [[nodiscard]] Result<const kv::Changes*> ChangesIn(Slot slot) { return history_.ChangesIn(slot); }
   /// Extends the index in every turn of the next seconds.
   void KeepCurrent();
 
@@ -44,16 +41,20 @@ class IndexKeeper {
   [[nodiscard]] bool HasWork() const {
     return (!waiting_.empty() || DelaysBase()) && !AwaitsWriter() && read_error_.ok();
   }
-  [[nodiscard]] bool AwaitsWriter() const { return table_ != nullptr && table_->MayWait(); }
+  [[nodiscard]] bool AwaitsWriter() const {
+    return table_ != nullptr ? table_->MayWait() : env_->storage->IsIndexBusy();
+  }
+  /// Whether a call has waited for the index lately.
+  [[nodiscard]] bool IsNeeded() const { return needed_until_ != 0; }
   [[nodiscard]] bool HasReached(Revision revision) const {
-    return index_ && index_->revision() >= revision;
+    return table_ != nullptr && index_.revision() >= revision;
   }
   /// Returns the highest slot to which the base can move without discarding an index that clients need.
   [[nodiscard]] Slot HighestBase() const;
   /// Whether the index has rows below the base. The loop should then turn often.
   [[nodiscard]] bool IsSweeping() const;
   /// Whether the index is below the base. It keeps its old rows until WorkAhead or a call has seeded it.
-  [[nodiscard]] bool IsSeeding() const { return IsSweeping() && index_->slot() < base_slot(); }
+  [[nodiscard]] bool IsSeeding() const { return IsSweeping() && index_.slot() < base_slot(); }
   /// Whether the index will still free disk space.
   [[nodiscard]] bool IsReclaiming() const;
 
@@ -63,10 +64,12 @@ class IndexKeeper {
     Micros deadline = 0;
   };
 
-  Status Open();
+  /// Returns false while the storage is still opening the index, and after an error, which ends all waits.
+  bool Open();
+  void DeleteIfOutdated();
   /// Returns kIntegrity if the stored index is damaged, or has another format, chain or a higher base.
   Status OpenStored();
-  [[nodiscard]] Slot base_slot() const { return history_->base().slot; }
+  [[nodiscard]] Slot base_slot() const { return history_.base().slot; }
   [[nodiscard]] bool Lags(const Status& read) const;
   [[nodiscard]] bool DelaysBase() const;
   /// Returns false if the index has not reached the state yet.
@@ -84,9 +87,12 @@ class IndexKeeper {
 
   const Environment* env_;
   RangeReplies* replies_;
-  kv::Table* table_ = nullptr;  // These three are set by the first Read.
-  std::optional<kv::VersionIndex> index_;
-  std::optional<kv::History> history_;
+  kv::Table* table_ = nullptr;  // Null until the index is open.
+  kv::MemoryTable blank_;       // Until then, the index stands on this table, which stays empty.
+  kv::VersionIndex index_{&blank_};
+  kv::History history_;
+  bool is_wanted_ = false;  // A client has read the history.
+  Slot opened_at_ = 0;      // The base when the index was opened.
   std::vector<Waiting> waiting_;
   Status read_error_;         // The error with which the next block failed to load in this turn.
   Slot reclaimed_for_;        // The base for which the index last freed its space.

@@ -202,7 +202,7 @@ bool Reads::TakeReadPoint(const replica::LocalAnswer& answer) {
 
 void Reads::Work(Micros now) {
   snapshots_.Expire(now);
-  if (undo_until_ != 0 && now >= undo_until_) {
+  if (now >= undo_until_) {
     undo_until_ = 0;
     env_->machine->SetUndoLimit(0);
   }

@@ -9,6 +9,7 @@ namespace {
 constexpr std::size_t kMostUndos = 16'384;
 /// A longer delete empties the log: it must not read each of its keys again.
 constexpr std::size_t kMostUndosOfARevision = 512;
+constexpr std::size_t kUndosFreedAtATime = 256;
 
 /// A large record counts several times its size, because writes of large values already take a node close
 /// to its bound of memory.
@@ -32,7 +33,7 @@ Age UndoLog::Undo::AgeAfterPut() const {
 
 void UndoLog::SetLimit(std::size_t bytes) {
   limit_ = bytes;
-  while (bytes_ > limit_) {
+  for (std::size_t left = kUndosFreedAtATime; left > 0 && bytes_ > limit_; --left) {
     DropOldest();
   }
 }
@@ -48,9 +49,7 @@ void UndoLog::BeginRevision(Revision revision) {
 
 void UndoLog::Note(const Table& table, std::string_view key, bool is_put) {
   if (limit_ == 0 || floor_ == revision_ || ++changes_ > kMostUndosOfARevision) {
-    log_.clear();
-    bytes_ = 0;
-    floor_ = revision_;
+    floor_ = revision_;  // The older entries are freed by later calls.
     return;
   }
   log_.push_back(
@@ -62,7 +61,7 @@ void UndoLog::Note(const Table& table, std::string_view key, bool is_put) {
 }
 
 void UndoLog::DropOldest() {
-  floor_ = log_.front()->revision;
+  floor_ = std::max(floor_, log_.front()->revision);
   bytes_ -= WeightOf(*log_.front());
   log_.pop_front();
 }

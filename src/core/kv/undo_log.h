@@ -36,6 +36,7 @@ class UndoLog {
   using Changed = std::map<std::string_view, std::shared_ptr<const Undo>>;
 
   /// Sets the most bytes that the log holds. With 0, which is the default, it is off and costs nothing.
+  /// One call frees only a few hundred entries, so repeat it after lowering the limit.
   void SetLimit(std::size_t bytes);
   /// The changes that follow make this revision.
   void BeginRevision(Revision revision);

@@ -48,7 +48,10 @@ void Replica::Dispatch(const Inbound& inbound) {
           [&](const TellAges& message) {
             requests_.lease_times().OnTellAges(from, incarnation, message);
           },
-          [&](const ForwardWrite& message) { requests_.OnForwardWrite(from, message); },
+          [&](const ForwardWrite& message) {
+            forwarded_at_[from] = core_.now;
+            requests_.OnForwardWrite(from, message);
+          },
           [&](const ForwardRead& message) { requests_.OnForwardRead(from, incarnation, message); },
           [&](const ForwardAnswer& message) { requests_.OnForwardAnswer(message); },
           [&](const AskStatement& message) { statements_.OnAsk(from, message); },

@@ -55,6 +55,10 @@
 
 namespace cairn::replica {
 
+/// For so long after a follower has forwarded a write, it gets each block and decision at once. Otherwise it
+/// may learn them only from a later block or heartbeat.
+inline constexpr Micros kWatchedAfterWrite = 300'000;
+
 class Replica {
  public:
   /// `machine` has applied exactly head.decided blocks; it is not owned.
@@ -132,8 +136,8 @@ class Replica {
   /// The last commit took that long.
   void NoteSync(Micros took) { core_.election.NoteSync(took); }
 
-  /// Clients of this node wait for changes. For a second the leader tells it at once what is decided.
-  void NoteWatched() { watched_until_ = core_.now + kSecond; }
+  /// Clients of this node wait for changes. For so long, the leader tells it at once what is decided.
+  void NoteWatched(Micros time) { watched_until_ = std::max(watched_until_, core_.now + time); }
 
   /// Signed heads: clients ask for them, and the driver passes on this node's signatures.
   [[nodiscard]] const Heads& heads() const { return heads_; }
@@ -329,8 +333,9 @@ class Replica {
   std::optional<paxos::Candidate> candidate_;
   ThriftyQuorum block_quorum_;
   ThriftyQuorum probe_quorum_;
-  std::uint64_t probe_at_tick_ = 0;  // the number of the probe round at the last tick
-  std::map<NodeId, Slot> sent_;      // a leader's: the last slot sent to each follower
+  std::uint64_t probe_at_tick_ = 0;        // the number of the probe round at the last tick
+  std::map<NodeId, Slot> sent_;            // a leader's: the last slot sent to each follower
+  std::map<NodeId, Micros> forwarded_at_;  // when each follower last forwarded a write
   std::uint64_t greatest_round_;
   NodeId ack_to_ = 0;  // the leader that gets an Accepted once the write is durable
   Leadership leadership_;

@@ -53,7 +53,9 @@ void Replica::SealBlocks() {
 
 bool Replica::IsWatched(NodeId node) const {
   const paxos::Heartbeat* const last = core_.election.Last(node);
-  return last != nullptr && last->watched;
+  const auto forwarded = forwarded_at_.find(node);
+  return (last != nullptr && last->watched) ||
+         (forwarded != forwarded_at_.end() && core_.now < forwarded->second + kWatchedAfterWrite);
 }
 
 void Replica::TellWatched() {

@@ -147,18 +147,11 @@ Refusal TranslateLists(const etcdserverpb::TxnRequest& from, Translation* all,
   return {};
 }
 
-bool ReturnsEntries(const api::TxnOperation& operation) {
-  const auto* const put = std::get_if<api::TxnPut>(&operation);
-  const auto* const del = std::get_if<api::TxnDelete>(&operation);
-  return std::holds_alternative<api::TxnGet>(operation) || (put != nullptr && put->previous) ||
-         (del != nullptr && del->previous);
-}
-
 /// Whether it returns entries only if its comparisons fail, and then only gets single keys. So if the read of
 /// their values fails, the transaction has changed nothing.
 bool IsCompareAndSwap(const api::Transaction& transaction) {
   const auto may_return_entries = [](const api::TxnOperation& operation) {
-    return ReturnsEntries(operation) || std::holds_alternative<api::Transaction>(operation);
+    return api::ReturnsEntries(operation) || std::holds_alternative<api::Transaction>(operation);
   };
   const auto gets_one_key = [](const api::TxnOperation& operation) {
     const auto* const get = std::get_if<api::TxnGet>(&operation);
@@ -188,7 +181,8 @@ Refusal Serve(Job* job, const etcdserverpb::TxnRequest& request,
   }
   const bool is_read = api::IsReadOnly(transaction);
   const bool is_stale = all.are_serializable && !all.shapes.empty();
-  Places* places = api::AnyOperation(transaction, ReturnsEntries) ? &job->port().results : nullptr;
+  Places* places =
+      api::AnyOperation(transaction, api::ReturnsEntries) ? &job->port().results : nullptr;
   if (std::ranges::any_of(all.shapes, NeedsPlace)) {
     places = &job->port().sorts;
   }

@@ -61,6 +61,30 @@ TEST(Transact, ReadsDeferredValuesAsTheTransactionSawThem) {
   EXPECT_TRUE(parts.at(2) == api::TxnPart{});
 }
 
+TEST(Transact, AnnouncesFurtherReadsOnlyIfItsResultMayLackEntries) {
+  const auto announces = [](api::Transaction transaction, bool defers = false) {
+    FakeNode node;
+    bool announced = false;
+    node.before = [&](const api::CallBody& call) {
+      const auto* const write = std::get_if<api::Write>(&call);
+      announced = announced || (write != nullptr && write->may_read_result);
+      return std::nullopt;
+    };
+    Transact transact(&node.session, std::move(transaction), std::vector<Shape>(defers ? 1 : 0));
+    if (defers) {
+      transact.DeferValues();
+    }
+    PartsOf(&node, &transact);
+    return announced;
+  };
+  const api::Transaction update{.then = {api::TxnPut{"k", "v"}}, .otherwise = {api::TxnGet{{"k"}}}};
+  EXPECT_FALSE(announces(update));
+  EXPECT_TRUE(announces(update, /*defers=*/true));
+  EXPECT_TRUE(announces(RangeBetweenPuts()));
+  EXPECT_TRUE(announces({.then = {api::TxnGet{{"a"}}, api::TxnDelete{{"b"}, true}}}));
+  EXPECT_TRUE(announces({.then = {api::TxnGet{.keys = {"a"}, .revision = 1}}}));
+}
+
 TEST(Transact, KeepsTryingAfterTheCommitAndNeverSaysUnavailable) {
   for (const Micros outage : {60 * kSecond, 6000 * kSecond}) {
     FakeNode node;

@@ -25,12 +25,14 @@ struct MemoryEnvironment final : Clock, Storage, QueuedClients<> {
     return std::make_unique<kv::MemoryTable>(table);
   }
   std::uint64_t SnapshotGeneration() override { return 0; }
-  Result<kv::Table*> OpenIndex() override { return &index.emplace(); }
+  Result<kv::Table*> OpenIndex() override {
+    return opening.ok() ? Result<kv::Table*>(&index.emplace()) : opening;
+  }
   Status DiscardIndex() override { return Status::Ok(); }
   void DeferIndexMerges(bool /*defers*/) override {}
   void ShrinkIndex() override {}
-  void DeleteIndex() override {}
-  [[nodiscard]] bool IsReclaimingIndex() const override { return false; }
+  void DeleteIndex() override { index.reset(); }
+  [[nodiscard]] bool IsIndexBusy() const override { return false; }
 
   void Reply(const ReturnAddress& to, const api::ReplyBody& body) override {
     EXPECT_TRUE(replies.emplace(to.call_id, body).second) << "a call gets one reply";
@@ -42,6 +44,7 @@ struct MemoryEnvironment final : Clock, Storage, QueuedClients<> {
   kv::MemoryTable table;
   kv::StateMachine machine{&table, 100};
   std::optional<kv::MemoryTable> index;
+  Status opening;                                   ///< If it is an error, OpenIndex returns it.
   std::map<std::uint64_t, api::ReplyBody> replies;  ///< By the call's id.
   Environment env{1, &machine, this, this, this, {.filter_bits = 0}};
 };

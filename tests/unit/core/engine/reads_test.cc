@@ -103,6 +103,50 @@ TEST_F(EngineReadsTest, AWatchThatWaitsForTheIndexIsServedWhenItsBlocksAreLoaded
   EXPECT_LT(turns, 500) << "the index needs 3,000";
 }
 
+TEST_F(EngineReadsTest, OnlyAWatchThatLagsOpensTheIndex) {
+  Put(3'000);
+  EXPECT_EQ(TurnsFor({.view = api::View::kChanges, .revision = model_.revision() - 1}), 1);
+  EXPECT_FALSE(host_.index);
+  EXPECT_FALSE(index_.IsNeeded());
+  Ask(1, {.view = api::View::kChanges, .revision = 1});
+  for (int i = 0; i < 3'000 && !host_.replies.contains(1); ++i) {
+    Turn();
+  }
+  EXPECT_EQ(Take(1).value().entries.at(0), model_.changes().front());
+  EXPECT_TRUE(host_.index);
+  EXPECT_TRUE(index_.IsNeeded());
+}
+
+TEST_F(EngineReadsTest, ACallWaitsWhileTheIndexOpensAndLearnsOfAFailure) {
+  Put(3);
+  const api::RangeCall versions{.from = "key", .stale = true, .view = api::View::kVersions};
+  host_.opening = Status::Unavailable("not yet");
+  Ask(1, versions);
+  Turn();
+  Turn();
+  EXPECT_TRUE(host_.replies.empty());
+  host_.opening = Status::Other("no permission");
+  Turn();
+  EXPECT_EQ(std::get<api::Answer>(host_.replies.at(1)).message, "no permission");
+  host_.opening = Status::Ok();
+  EXPECT_LT(TurnsFor(versions), 10);
+}
+
+TEST_F(EngineReadsTest, AnIndexBelowANewBaseIsDeletedIfNoCallHasNeededIt) {
+  Put(3);
+  EXPECT_EQ(TurnsFor({.view = api::View::kChanges, .revision = model_.revision() - 1}), 1);
+  index_.WorkAhead([] { return false; });
+  ASSERT_TRUE(index_.HasReached(model_.revision()));
+  Put(3);
+  host_.base.slot = 5;
+  host_.base.revision = 6;
+  Turn();
+  EXPECT_FALSE(host_.index);
+  EXPECT_FALSE(index_.IsSeeding());
+  EXPECT_FALSE(index_.IsReclaiming());
+  EXPECT_EQ(TurnsFor({.view = api::View::kChanges, .revision = 6}), 1);
+}
+
 TEST_F(EngineReadsTest, OnlyAWatchOfPreviousValuesKeepsTheIndexUpToDate) {
   for (const bool previous : {false, true}) {
     for (int i = 0; i < 1'000; ++i) {

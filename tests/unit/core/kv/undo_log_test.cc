@@ -70,6 +70,22 @@ TEST_F(UndoLogTest, KnowsWhatAPutHasReplaced) {
   EXPECT_EQ(put->AgeAfterPut().version, 2U);
 }
 
+TEST_F(UndoLogTest, TurningItOffFreesItInSteps) {
+  machine_.SetUndoLimit(std::size_t{1} << 20);
+  for (int i = 0; i < 600; ++i) {
+    Apply({.key = "k"});
+  }
+  const std::weak_ptr<const UndoLog::Undo> newest =
+      log().ChangedSince(machine_.revision() - 1).value().at("kk");
+  machine_.SetUndoLimit(0);
+  Apply({.key = "k"});
+  EXPECT_FALSE(newest.expired());
+  machine_.SetUndoLimit(0);
+  EXPECT_FALSE(log().ChangedSince(machine_.revision() - 2)) << "it has missed a change";
+  machine_.SetUndoLimit(0);
+  EXPECT_TRUE(newest.expired());
+}
+
 TEST_F(UndoLogTest, ALongDeleteEmptiesIt) {
   machine_.SetUndoLimit(std::size_t{1} << 20);
   for (int i = 0; i < 600; ++i) {

@@ -87,6 +87,29 @@ TEST(ThriftyQuorumTest, AWatchedFollowerHearsAtOnceWhatIsDecided) {
   EXPECT_EQ(node.Said<paxos::Heartbeat>(3).size(), 1U);
 }
 
+TEST(ThriftyQuorumTest, AFollowerThatForwardsAWriteHearsItsDecisionAtOnce) {
+  OneNode node;
+  const Ballot ballot = LeadsWithNodeTwo(node);
+  node.Hear(3, paxos::Accepted{ballot, node.Tip()});
+  node.Hear(3, ForwardWrite{1, PutOf(7, 2)});
+  node.Turns();
+  EXPECT_EQ(SlotsSent(node, 3), (std::vector<Slot>{2, 3}));
+  node.Forget();
+  node.Hear(2, paxos::Accepted{ballot, 3});
+  node.Turns();
+  ASSERT_EQ(node.Said<paxos::Heartbeat>(3).size(), 1U);
+  EXPECT_EQ(node.Said<paxos::Heartbeat>(3)[0].decided, 3U);
+
+  node.Pass(kWatchedAfterWrite);
+  node->Submit(2, PutOf(7, 3));
+  node.Turns();
+  node.Forget();
+  node.Hear(2, paxos::Accepted{ballot, 4});
+  node.Turns();
+  EXPECT_EQ(node.Decided(), 4U);
+  EXPECT_TRUE(node.Said<paxos::Heartbeat>(3).empty()) << "the mark has expired";
+}
+
 TEST(ThriftyQuorumTest, AWatchedFollowerDoesNotWaitForTheNextBatch) {
   OneNode node;
   const Ballot ballot = LeadsWithNodeTwo(node);
