@@ -19,7 +19,8 @@ class FrozenState final : public kv::TableView {
     std::shared_ptr<const Overlay> active = nullptr;  ///< Null: it was empty.
     Overlay::Mark mark = 0;
     std::shared_ptr<const Overlay> frozen = nullptr;
-    std::uint64_t generation = 0;  ///< Of the state, once both are frozen.
+    std::uint64_t generation = 0;                 ///< Of the state, once both are frozen.
+    std::shared_ptr<const void> token = nullptr;  ///< Tells the state that this object exists.
   };
   /// `db` is not owned. This takes its snapshot.
   FrozenState(rocksdb::DB* db, Overlays overlays);

@@ -103,19 +103,22 @@ rocksdb::Status State::Impl::PickUp(bool wait) {
   }
   rocksdb::Status status = writer->last();
   if (status.ok()) {
-    KeepWritten(std::exchange(frozen, nullptr));
+    written.push_front(std::exchange(frozen, nullptr));
+    // An older overlay is of use only below all newer ones.
+    KeepWritten(IsWorthCaching(*written.front()) ? kWrittenOverlays : 0);
     Forget();
   }
   return status;
 }
 
-void State::Impl::KeepWritten(std::shared_ptr<const Overlay> overlay) {
-  // Large values already take a node close to its bound of memory.
-  const bool keeps = !options.is_scanned && overlay->BytesPerEntry() < kLargeValue &&
-                     overlay->held_bytes() <= options.overlay_bytes / 4 * 5;
-  written.push_front(std::move(overlay));
-  // An older overlay is of use only below all newer ones.
-  for (; written.size() > (keeps ? kWrittenOverlays : 0); written.pop_back()) {
+bool State::Impl::IsWorthCaching(const Overlay& overlay) const {
+  // Large values and the copies of a checkpoint already take a node close to its bound of memory.
+  return !options.is_scanned && overlay.BytesPerEntry() < kLargeValue &&
+         overlay.held_bytes() <= options.overlay_bytes / 4 * 5 && capture_token.use_count() == 1;
+}
+
+void State::Impl::KeepWritten(std::size_t count) {
+  for (; written.size() > count; written.pop_back()) {
     writer->Discard(std::move(written.back()));
   }
 }

@@ -12,7 +12,7 @@
 //
 // Reads search the three in this order. Results from RocksDB are cached until the next overlay has
 // been written into it, because a search in its files takes twenty times as long. The last three
-// written overlays also stay as a cache, unless they hold large values. When the active
+// written overlays also stay as a cache, if there is memory to spare. When the active
 // overlay is full at the end of a block, it is frozen, and a thread writes it to one table file
 // (state_writer.h). The file holds whole blocks and the applied slot; it is synced before it
 // counts, and is taken in completely or not at all. So a crash or a power loss costs the replay of

@@ -37,6 +37,7 @@ struct State::Impl {
   /// it.
   std::shared_ptr<Overlay> remembered = std::make_shared<Overlay>();
   std::deque<std::shared_ptr<const Overlay>> written;  // The last ones, newest first.
+  const std::shared_ptr<const void> capture_token = std::make_shared<int>();  // See FrozenState.
   /// The last key that Get has read, and the beginning of its value. A change of that key clears the key.
   std::string last_read_key;
   std::optional<std::string> last_read_head;
@@ -67,7 +68,9 @@ struct State::Impl {
   [[nodiscard]] std::string LoadRecord(const rocksdb::Snapshot* snapshot, std::string_view key,
                                        std::string_view row) const;
   void Forget();
-  void KeepWritten(std::shared_ptr<const Overlay> overlay);
+  /// Drops all but the newest written overlays.
+  void KeepWritten(std::size_t count);
+  [[nodiscard]] bool IsWorthCaching(const Overlay& overlay) const;
   /// Call it before the key changes. Returns true if `last_read_head` was read from this key.
   bool TakeLastRead(std::string_view key);
   [[nodiscard]] std::string Scan(const StateLayers& layers, std::string_view from,

@@ -109,7 +109,9 @@ std::unique_ptr<const kv::TableView> State::Snapshot() {
 
 std::unique_ptr<FrozenState> State::Capture() {
   CAIRN_CHECK(!impl_->in_block, "a snapshot has whole blocks");
-  FrozenState::Overlays overlays{.frozen = impl_->frozen, .generation = GenerationOfPresent()};
+  FrozenState::Overlays overlays{
+      .frozen = impl_->frozen, .generation = GenerationOfPresent(), .token = impl_->capture_token};
+  impl_->KeepWritten(0);
   if (!impl_->active->empty()) {
     overlays.active = impl_->active;
     overlays.mark = impl_->active->SetMark();
