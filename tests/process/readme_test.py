@@ -271,7 +271,9 @@ class ExercisesAlone(ProcessTest):
             cluster.config.write_bytes(with_free_ports)
             cluster.form()
             self.assertIn(f"exit {code}", self.type('cairn get color; echo "exit $?"'))
-            self.assertEqual(self.type("cairn status").count("another cluster"), int(code == 6))
+            status = self.type("cairn status")
+            for once in ("belongs to another cluster", "no node reports its status; from another"):
+                self.assertEqual(status.count(once), int(code == 6), status)
 
     def test_clients_accept_a_new_cluster_after_the_fresh_start_of_the_readme(self):
         readme = (SESSION.parents[2] / "README.md").read_text("utf-8")

@@ -23,6 +23,11 @@ bool IsStarting(const std::vector<client::NodeReport>& reports, NodeId node) {
   return found != reports.end() && found->is_starting;
 }
 
+bool HasRefused(const std::vector<client::NodeReport>& reports, NodeId node) {
+  const auto found = std::ranges::find(reports, node, &client::NodeReport::node);
+  return found != reports.end() && found->refused != Code::kOk;
+}
+
 /// The leader's own report counts more than what a follower still believes.
 NodeId LeaderOf(const std::vector<client::NodeReport>& reports) {
   const ReplicaStatus* best = nullptr;
@@ -55,7 +60,10 @@ struct Attendance {
       }
       const ReplicaStatus* const found = Find(reports, member.id);
       if (found == nullptr) {
-        (IsStarting(reports, member.id) ? starting : silent).push_back(member.id);
+        (IsStarting(reports, member.id)   ? starting
+         : HasRefused(reports, member.id) ? refusing
+                                          : silent)
+            .push_back(member.id);
         continue;
       }
       const ReplicaStatus& status = *found;
@@ -74,7 +82,7 @@ struct Attendance {
   static std::pair<bool, Ballot> Rank(const ReplicaStatus& status) {
     return std::pair(status.role != "learner", status.ballot);
   }
-  [[nodiscard]] std::size_t answering() const { return total - silent.size(); }
+  [[nodiscard]] std::size_t answering() const { return total - silent.size() - refusing.size(); }
   [[nodiscard]] std::string Count() const {
     return std::to_string(answering()) + " of " + std::to_string(total) +
            (all_vote ? " node" : " voter") + (total == 1 ? " answers" : "s answer");
@@ -83,6 +91,7 @@ struct Attendance {
   std::size_t total;
   bool all_vote;
   std::vector<NodeId> silent;
+  std::vector<NodeId> refusing;  // those that belong to another cluster or reject this client
   std::vector<NodeId> starting;  // those that answer without a status
   std::vector<NodeId> learners;  // those that have lost their vote
   std::vector<NodeId> voters;
@@ -101,7 +110,7 @@ std::string TooManyForgot(const Attendance& there) {
   words += "; " + std::to_string(there.voters.size()) +
            (there.voters.size() == 1 ? " other answers, " : " others answer, ") +
            std::to_string(quorum) + (quorum == 1 ? " is needed" : " are needed");
-  if (there.voters.size() + there.silent.size() + there.starting.size() < quorum) {
+  if (there.total - there.learners.size() < quorum) {
     words +=
         ". If none of their older directories can be found, an operator must step in: "
         "stop all nodes and run `cairn recover` on the directories of " +
@@ -149,6 +158,8 @@ std::string Sentence(const std::vector<client::NodeReport>& reports, const Membe
   std::string words;
   if (leader != 0) {
     words = "node " + std::to_string(leader) + " leads; " + there.Count();
+  } else if (there.answering() == 0 && !there.refusing.empty()) {
+    words = "no node reports its status";
   } else if (there.forming && there.newest->tip == 0 && !there.has_chain) {
     words = (there.voters.size() < quorum ? "no blocks found; if the cluster is forming, it"
                                           : "the cluster is forming, which") +
@@ -166,8 +177,11 @@ std::string Sentence(const std::vector<client::NodeReport>& reports, const Membe
       words += "; node " + std::to_string(there.newest->node) + " reports: " + there.newest->words;
     }
   }
-  if (!there.silent.empty() && there.answering() > 0) {
+  if (!there.silent.empty() && there.silent.size() < there.total) {
     words += "; no answer from " + text::NodesText(there.silent);
+  }
+  if (!there.refusing.empty()) {
+    words += "; from another cluster, or rejecting this client: " + text::NodesText(there.refusing);
   }
   if (!there.starting.empty()) {
     words += "; still starting: " + text::NodesText(there.starting);

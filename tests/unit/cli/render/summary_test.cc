@@ -45,6 +45,21 @@ TEST(SummaryTest, SaysThatNoNodeAnswers) {
             "no majority: 0 of 3 nodes answer; 2 are needed");
 }
 
+TEST(SummaryTest, DistinguishesNodesOfAnotherClusterFromSilentOnes) {
+  const auto foreign = [](NodeId node) {
+    return client::NodeReport{node, std::nullopt, "another cluster", Code::kUsage};
+  };
+  const std::string label = "; from another cluster, or rejecting this client: ";
+  EXPECT_EQ(Summarize({foreign(1), foreign(2), foreign(3)}).words,
+            "no node reports its status" + label + "nodes 1, 2 and 3");
+  EXPECT_EQ(Summarize({foreign(1), Silent(2)}).words,
+            "no node reports its status; no answer from node 2" + label + "node 1");
+  EXPECT_EQ(
+      Summarize({Report(1, "leader", 9, 1, true), Report(2, "follower", 9, 1, true), foreign(3)})
+          .words,
+      "node 1 leads; 2 of 3 nodes answer" + label + "node 3");
+}
+
 TEST(SummaryTest, NamesANodeThatAnswersAndThatTheOthersDoNotHeed) {
   std::vector<client::NodeReport> reports = {Report(1, "follower", 9, 0, false),
                                              Report(2, "leader", 9, 2, true),
