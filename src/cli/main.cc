@@ -117,8 +117,8 @@ void AddServer(CLI::App* app, cairn::cli::ServerCommand* command, int* exit_code
       ->envname("CAIRN_LISTEN");
   server
       ->add_option("--cluster-version", command->forms,
-                   "Form a new cluster with at most this version, so that older programs can "
-                   "still run it; no effect on an existing cluster (default: 4)")
+                   "Form a new cluster with at most this version, so that older releases can "
+                   "still run it; no effect on an existing cluster (default: 5)")
       ->check(CLI::Range(cairn::kFirstVersion, cairn::kNewestVersion).description(""))
       ->type_name("N")
       ->envname("CAIRN_CLUSTER_VERSION");

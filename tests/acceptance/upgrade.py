@@ -41,7 +41,7 @@ def story(steps, keys=True):
 
 def a_new_cluster(cluster):
     cluster.form_with_new_nodes()
-    OldClient(cluster, version=4).try_all()
+    OldClient(cluster, version=NEWEST).try_all()
 
 
 def its_client_with_new_nodes(cluster):
@@ -63,7 +63,7 @@ def its_nodes_on_new_directories(cluster):
     out = cluster.directory / "out"
     for words, stdin in ((("restore", "-", "--bump-revision", "1000"), backup),
                          (("recover", cluster[1].data, "--cluster-name", cluster.name), b""),
-                         (("import", "-"), export)):
+                         (("import", "-", *cluster.server_words), export)):
         cluster.kill()
         cluster.ok(*words, "--out", out, stdin=stdin, kind="new")
         for node in cluster.nodes.values():
@@ -74,8 +74,30 @@ def its_nodes_on_new_directories(cluster):
         steady_leader(cluster)
         assert cluster.get("k") == value
         versions = Story(cluster).versions()
-        assert versions == {4 if words[0] == "import" else cluster.first_version}, versions
+        assert versions == {cluster.first_version}, versions
         print(f"the old nodes run after today's {words[0]}", flush=True)
+
+
+def new_clusters_by_default(cluster):
+    """One old node makes a cluster form at version 4. Today's nodes alone choose version 5, and the
+    old release runs on their directories if it supports that version."""
+    value = b"large" * 20_000
+    for kinds, version in ((("new", "old", "new"), 4), (("old", "new", "old"), 4),
+                           (("new",) * 3, NEWEST)):
+        cluster.kinds = dict(zip(cluster.nodes, kinds))
+        cluster.form().ok("put", "k", "-", stdin=value)
+        cluster.settle()
+        assert (versions := Story(cluster).versions()) == {version}, versions
+        cluster.kill()
+        if version <= cluster.release.newest_version:
+            cluster.kinds = dict.fromkeys(cluster.nodes, "old")
+            cluster.start()
+            steady_leader(cluster)
+            assert cluster.get("k") == value
+            cluster.kill()
+        for node in cluster.nodes.values():
+            shutil.rmtree(node.data)
+        print(f"the nodes {kinds} form at version {version}", flush=True)
 
 
 class Release(typing.NamedTuple):
@@ -88,9 +110,11 @@ class Release(typing.NamedTuple):
 WITH_OLD_NODES = (its_nodes_on_new_directories, story(RoundTrip))
 RELEASES = {  # The newest release comes first.
     "875e0355": Release("--release-0.5", 5, {
+        None: (new_clusters_by_default,),
         4: (its_client_across_the_upgrade, *WITH_OLD_NODES),
         5: (its_client_with_new_nodes, *WITH_OLD_NODES)}, proves_changes=True),
     "62662c85": Release("--release-0.4", 4, {
+        None: (new_clusters_by_default,),
         4: (its_client_across_the_upgrade, *WITH_OLD_NODES), 5: (its_client_with_new_nodes,)}),
     "bab981bf": Release("--previous", 4, {None: (story(Migration),)}),
     "3b89c5c": Release("--old", 1, {None: (a_new_cluster, story(Story, keys=False), story(Story),

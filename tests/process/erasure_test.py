@@ -69,8 +69,8 @@ class Erasure(ProcessTest):
     def test_large_values_are_gone_from_all_files(self):
         self.assert_erases(1, LARGE)
 
-    def test_large_values_are_gone_from_all_files_at_cluster_version_5(self):
-        self.assert_erases(1, LARGE, "--cluster-version", "5")
+    def test_large_values_are_gone_from_all_files_at_cluster_version_4(self):
+        self.assert_erases(1, LARGE, "--cluster-version", "4")
 
     def test_a_node_that_was_down_erases_when_it_is_back_and_only_once(self):
         cluster = self.cluster = self.make_cluster(3).form()

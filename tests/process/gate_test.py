@@ -100,12 +100,15 @@ class Gate(ProcessTest):
         done = cluster.cairn("restore", backup, "--out", cluster.directory / "restored")
         self.assertIn("cluster version 4, and need a release that supports it", done.text)
 
-    def test_a_new_cluster_has_version_4_unless_5_is_requested_and_gets_no_advice(self):
-        for words, version in (((), 4), (("--cluster-version", "5"), 5)):
-            cluster = self.make_cluster(1)
-            cluster.server_words = words
-            cluster.form(lambda _: ["env", "-u", "CAIRN_CLUSTER_VERSION"])
-            self.assertIn(f"cluster version {version}\n", cluster.cairn("status").text)
+    def test_a_new_cluster_has_version_5_unless_one_node_requests_4(self):
+        for setting, line in ((["-u", "CAIRN_CLUSTER_VERSION"], "5"),
+                              (["CAIRN_CLUSTER_VERSION=4"],
+                               "4; all 3 nodes can run 5: cairn upgrade")):
+            cluster = self.make_cluster(3)
+            cluster.form(lambda node, setting=setting: [
+                "env", *(setting if node.id == 2 else ["-u", "CAIRN_CLUSTER_VERSION"])])
+            cluster.settle()
+            self.assertIn(f"cluster version {line}\n", cluster.cairn("status").text)
 
     def test_a_new_cluster_takes_the_largest_value_by_every_door(self):
         cluster = self.make_cluster(1, http=True, etcd=True)

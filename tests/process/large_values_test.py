@@ -143,8 +143,8 @@ class LargeValues(ProcessTest):
     def test_a_read_finds_a_rotten_value_and_its_node_rebuilds_the_state(self):
         self.assert_rebuilds_the_state(self.form(3)[1])
 
-    def test_a_read_finds_a_rotten_value_at_cluster_version_5(self):
-        self.assert_rebuilds_the_state(self.form(1, "--cluster-version", "5")[1])
+    def test_a_read_finds_a_rotten_value_at_cluster_version_4(self):
+        self.assert_rebuilds_the_state(self.form(1, "--cluster-version", "4")[1])
 
     def assert_rebuilds_the_state(self, node):
         self.start_and_await_scrub()

@@ -97,6 +97,6 @@ class NewestBlock(ProcessTest):
         self.assertEqual(cluster.get("key"), b"decided")
 
 
-@at_cluster_version(5)
-class NewestBlockAtVersion5(NewestBlock):
-    """The ledger has two column families."""
+@at_cluster_version(4)
+class NewestBlockAtVersion4(NewestBlock):
+    """The ledger has only one column family."""

@@ -174,6 +174,6 @@ class PowerLoss(ProcessTest):
         cluster.verify_all()
 
 
-@at_cluster_version(5)
-class PowerLossAtVersion5(PowerLoss):
-    """The ledger has two column families."""
+@at_cluster_version(4)
+class PowerLossAtVersion4(PowerLoss):
+    """The ledger has only one column family."""

@@ -237,12 +237,26 @@ class RestoreOptions(ProcessTest):
 
     def test_new_directories_stay_at_version_4_until_the_upgrade(self):
         export = self.ok("export").out
-        for words in (("restore", self.backup), self.recover, ("import", "-")):
+        for words in (("restore", self.backup), self.recover,
+                      ("import", "-", "--cluster-version", "4")):
             self.rebuild(*words, stdin=export)
             self.assertEqual(self.cluster.status()["cluster_version"], 4)
         self.ok("upgrade")
         self.rebuild(*self.recover)
         self.assertEqual(self.cluster.status()["cluster_version"], 5)
+
+    def test_an_import_has_version_5_whatever_the_source_had(self):
+        value = b"x" * 100_000
+        self.ok("put", "large", "-", stdin=value)
+        export = self.ok("export").out
+        refused = self.cluster.cairn("import", "-", "--cluster-version", "3", "--out", self.out,
+                                     stdin=export)
+        self.assertEqual((refused.code, self.out.exists()), (2, False), refused)
+        self.rebuild("import", "-", stdin=export)
+        self.assertEqual(self.cluster.status()["cluster_version"], 5)
+        self.assertEqual(self.cluster.get("large"), value)
+        self.cluster.stop()
+        self.ok("verify", self.cluster[1].data)
 
     def test_restored_blocks_bypass_the_log_of_rocksdb(self):
         value = b"x" * 100_000

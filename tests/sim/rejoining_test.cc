@@ -70,6 +70,26 @@ TEST(RejoiningTest, OnceAVoteIsReportedTheClusterCanLoseTheNextDisks) {
   }
 }
 
+TEST(RejoiningTest, AClusterFormsAtVersionFiveUnlessANodeRunsAnOlderRelease) {
+  for (NodeId old = 0; old <= 3; ++old) {  // 0: all nodes are new.
+    SCOPED_TRACE(old);
+    WorldOptions options = SeededOptions(3, 1);
+    options.old_programs = 1U << old;
+    options.old_version = kFourthVersion;
+    Scenario s(options);
+    ASSERT_TRUE(s.Form());
+    if (old != 0) {  // The node's new binary must not raise the version.
+      s.world.Install(old, kNewestVersion, 10'000);
+      s.world.RunFor(2 * kSecond);
+    }
+    for (const NodeId node : s.world.ids()) {
+      ASSERT_TRUE(s.Writes(node, 5 * kSecond));
+      EXPECT_EQ(s.world.replica(node).Report().version, old == 0 ? kFifthVersion : kFourthVersion);
+    }
+    EXPECT_EQ(s.Trouble(), "none");
+  }
+}
+
 TEST(RejoiningTest, AnUpgradeRightAfterTheLastRestartIsNotRefusedAsTooOld) {
   for (std::uint64_t seed = 1; seed <= 6; ++seed) {
     SCOPED_TRACE(seed);

@@ -29,6 +29,7 @@ struct ImportWords {
   std::string config;
   std::string out;
   Revision margin = 0;
+  ClusterVersion version = kNewestVersion;
   bool skip = false;
   bool json = false;
 };
@@ -56,7 +57,7 @@ Result<offline::Imported> ImportFile(const ImportWords& words, const config::Clu
   Result<offline::Imported> made =
       offline::Import(input->source.get(),
                       {words.out, config::ParametersOf(cluster), config::TableEntriesOf(cluster),
-                       words.skip, system::WallNow, fault, progress, words.margin});
+                       words.skip, system::WallNow, fault, progress, words.margin, words.version});
   *remarks = input->remarks != nullptr ? Remarks(*input->remarks) : std::nullopt;
   return made;
 }
@@ -205,6 +206,10 @@ void AddImport(CLI::App* app, int* exit_code, const Streams& streams) {
       ->type_name("N")
       ->check(CLI::Range(Revision{0}, offline::kGreatestImportedNumber).description(""))
       ->excludes(skip);
+  verb->add_option("--cluster-version", words->version,
+                   "4 lets release 0.4.0 run and back up the new cluster (default: 5)")
+      ->type_name("N")
+      ->check(CLI::Range(kFourthVersion, kNewestVersion).description(""));
   verb->add_flag("--json", words->json, "print one JSON object");
   verb->callback([=] { *exit_code = RunImport(*words, streams); });
 }

@@ -97,7 +97,7 @@ class ImportRun {
   void ApplyFirstBlocks(const Signers& nodes) {
     const Members table{.all = chain::EntriesAt(0, {}, options_.nodes, nodes)};
     kv::StateMachine machine(scratch_->state(), options_.cluster.max_sessions);
-    machine.Apply(Seal({MakeFormRequest(table.incarnations()), VersionRequest(kFourthVersion),
+    machine.Apply(Seal({MakeFormRequest(table.incarnations()), VersionRequest(options_.version),
                         MembersRequest({.all = table.all})}));
     machine.TakeRevision(made_.compacted);
     machine.Apply(Seal({CheckpointRequest()}));

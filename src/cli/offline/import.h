@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/common/version.h"
 #include "cli/offline/import_rows.h"
 #include "cli/offline/import_source.h"
 #include "cli/offline/new_cluster.h"
@@ -35,7 +36,8 @@ struct ImportOptions {
   std::function<Micros()> wall = {};  ///< The time of day.
   ImportRows::Fault fault = {};
   ImportProgress progress = {};
-  Revision margin = 0;  ///< Is added to the revision of the source.
+  Revision margin = 0;                      ///< Is added to the revision of the source.
+  ClusterVersion version = kNewestVersion;  ///< Of the new cluster; at least kFourthVersion.
 };
 
 struct Imported {

@@ -322,11 +322,9 @@ void CompareVersions(const std::vector<client::NodeReport>& reports, Summary* su
   std::string& words = summary->version_words;
   words = "cluster version " + std::to_string(summary->version);
   const std::string can_run = " can run " + std::to_string(newest);
-  // New clusters form at version 4, and version 5 is optional.
-  const bool advises = newest > summary->version && summary->version < kFourthVersion;
-  if (advises && able.size() < reports.size()) {
+  if (newest > summary->version && able.size() < reports.size()) {
     words += "; only " + text::NodesText(able) + can_run + " so far";
-  } else if (advises) {
+  } else if (newest > summary->version) {
     words += (able.size() == 1 ? "; its node" : "; all " + std::to_string(able.size()) + " nodes") +
              can_run + ": cairn upgrade";
   }

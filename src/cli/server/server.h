@@ -17,8 +17,7 @@ struct ServerCommand {
   std::string trace = {};  ///< Kinds of events to log, as with `trace on`; empty: none.
   LogStyle log = {};
   std::string listen = {};  ///< The address of its ports; empty: its host in the cluster file.
-  /// The greatest cluster version of a new cluster. By default, release 0.4.0 can read its files.
-  ClusterVersion forms = kFourthVersion;
+  ClusterVersion forms = kNewestVersion;  ///< The greatest cluster version of a new cluster.
   std::uint64_t checkpoint_bytes =
       0;                     ///< The least bytes of blocks between checkpoints; 0: the default.
   std::string archive = {};  ///< The folder for pruned blocks; empty: none.

@@ -37,7 +37,10 @@ TEST(SummaryTest, NamesTheClusterVersionAndTheNextStep) {
   EXPECT_TRUE(Summarize(reports).warnings.at(0).starts_with("TOO OLD: the release of node 2"));
   first.version = kFourthVersion;
   first.speaks = second.speaks = kFifthVersion;
-  EXPECT_EQ(Summarize(reports).version_words, "cluster version 4");
+  EXPECT_EQ(Summarize(reports).version_words,
+            "cluster version 4; all 2 nodes can run 5: cairn upgrade");
+  first.version = kFifthVersion;
+  EXPECT_EQ(Summarize(reports).version_words, "cluster version 5");
 }
 
 TEST(SummaryTest, SaysThatNoNodeAnswers) {

@@ -154,9 +154,9 @@ export class NodePanel {
   }
 }
 
-/** A node of an older program does not name the version. The step from 4 to 5 is optional. */
+/** A node of an older program does not name the version. */
 function versionOf({ cluster_version: version = 1, all_speak: all = 0 }) {
-  return all > version && version < 4 ? `${version}; all nodes can run ${all}: cairn upgrade` : String(version);
+  return all > version ? `${version}; all nodes can run ${all}: cairn upgrade` : String(version);
 }
 
 function policyOf({ retain, retain_seconds: seconds, drop_hashes: dropsHashes }) {
