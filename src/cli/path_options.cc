@@ -78,20 +78,9 @@ void ExpandHomeInPaths(CLI::App* app) {
   const auto refuse = [](const std::string& word) {
     return HasKeyContent(word) ? kMisplacedSecret : "";
   };
-  // These commands fail on a missing path anyway, and would print it.
-  constexpr std::string_view kReaders[] = {"inspect", "restore", "import", "verify"};
-  const auto refuse_missing = [](const std::string& word) {
-    std::error_code error;
-    return MayBeSecret(word) && !std::filesystem::exists(word, error)
-               ? std::string("there is no such path ") + kHiddenSecret
-               : "";
-  };
   constexpr std::string_view kData[] = {"KEY", "VALUE", "OLD", "NEW", "COMMAND"};
   for (CLI::Option* option : app->get_options()) {
     if (TakesPath(*option)) {
-      if (!option->nonpositional() && std::ranges::count(kReaders, app->get_name()) > 0) {
-        option->check(CLI::Validator(refuse_missing, ""));
-      }
       option->transform(CLI::Validator(expand, ""));
     }
     // LoadKeyFile checks --key, which a cluster without keys ignores.

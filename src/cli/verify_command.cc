@@ -7,6 +7,7 @@
 #include <system_error>
 #include <vector>
 
+#include "base/system/shown_path.h"
 #include "cli/backup/backup_commands.h"
 #include "cli/commands.h"
 #include "cli/file_kind.h"
@@ -85,7 +86,8 @@ int RunVerify(const VerifyWords& words, const Context& context) {
   const bool is_missing =
       !words.cluster && first != "-" && file.type() == std::filesystem::file_type::not_found;
   if (is_missing && !global.json) {
-    return refuse("there is no file and no data directory at " + storage::AbsolutePath(first));
+    return refuse("there is no file and no data directory at " +
+                  system::ShownPath(first, storage::AbsolutePath(first)));
   }
   const bool holds_backups =
       std::filesystem::is_directory(file) && KindOfFile(first).value() == FileKind::kBackup;

@@ -10,6 +10,7 @@
 #include "base/common/printable.h"
 #include "base/system/home.h"
 #include "base/system/ownership.h"
+#include "base/system/shown_path.h"
 #include "base/text/text.h"
 #include "config/cluster.h"
 #include "config/host.h"
@@ -27,7 +28,7 @@ std::string Normal(const std::string& path) {
 }
 
 Result<std::string> NamedFile(const std::string& path) {
-  if (std::error_code error; MayBeSecret(path) && !fs::exists(path, error)) {
+  if (system::IsMissingSecret(path)) {
     return Status::Usage(std::string("there is no cluster file ") + kHiddenSecret +
                          "; --config and CAIRN_CONFIG take the path of a cluster file");
   }

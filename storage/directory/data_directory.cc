@@ -9,6 +9,7 @@
 #include <cstdio>
 
 #include "base/common/roster.h"
+#include "base/system/shown_path.h"
 #include "storage/files/quarantine.h"
 #include "storage/ledger/guard.h"
 #include "storage/ledger/ledger.h"
@@ -329,7 +330,8 @@ Result<DataDirectory> DataDirectory::OpenExisting(const std::string& path) {
   if (!found.ok()) {
     return found.status().code() != Code::kNotFound
                ? found.status()
-               : Status::Usage("there is no data directory of a node at " + absolute +
+               : Status::Usage("there is no data directory of a node at " +
+                               system::ShownPath(path, absolute) +
                                " (no identity file). Name one that a server has made.");
   }
   Result<FileDescriptor> lock = TakeLock(absolute, true);

@@ -1,6 +1,7 @@
 """No message repeats a secret that was given in the wrong place."""
 
 import base64
+import itertools
 import re
 
 from harness.case import ProcessTest
@@ -37,8 +38,20 @@ class MisplacedSecrets(ProcessTest):
                 self.check(*words, message="path", CAIRN_CONFIG=secret)
                 self.check(*words, f"--key={secret}", message="path")
             self.check("keys", "show", "--", secret, message="path")
-            for words in (("inspect",), ("verify",), ("restore", "--out", "new")):
-                self.check(*words, "--", secret, message="path")
+
+    def test_a_secret_in_place_of_a_path_to_read(self):
+        for secret, form in itertools.product(self.secrets, ((), ("--json",))):
+            for words in (("inspect",), ("verify",), ("restore", "--out", "new"), ("recover",),
+                          ("import", "--out", "new"), ("backup", "verify"), ("prove", "show"),
+                          ("prove", "verify", "--cluster-key", "cairn/" + "0" * 64)):
+                self.check(*words, *form, "--", secret, message="path")
+
+    def test_a_hidden_path_leaves_the_json_fields_as_they_are(self):
+        for words in (("verify",), ("prove", "verify", "--cluster-key", "cairn/" + "0" * 64)):
+            plain, hidden = (self.cluster.cairn(*words, "--json", path).json
+                             for path in ("missing", self.token))
+            self.assertEqual(list(hidden), list(plain))
+            self.assertIn("blocks" if words == ("verify",) else "file", hidden)
 
     def test_a_key_file_in_place_of_any_other_argument(self):
         for secret in self.files:

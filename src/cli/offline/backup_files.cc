@@ -15,6 +15,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/system/shown_path.h"
 #include "formats/backup/frame_reader.h"
 #include "storage/files/files.h"
 
@@ -152,7 +153,8 @@ Result<InputFile> OpenInputFile(const std::string& path, const std::string& kind
                   : ::stat(path.c_str(), &info) != 0 || ::access(path.c_str(), R_OK) != 0) {
     const int error = errno;
     return Status::Usage(
-        storage::SystemError("read", path, error, "Name " + wanted + ".").message());
+        storage::SystemError("read", system::ShownPath(path, path), error, "Name " + wanted + ".")
+            .message());
   }
   if (S_ISDIR(info.st_mode)) {
     return Status::Usage(path + " is a directory; name " + wanted);

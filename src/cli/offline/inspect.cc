@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/common/return_if_error.h"
+#include "base/system/shown_path.h"
 #include "base/text/text.h"
 #include "cli/offline/verify_state.h"
 #include "core/kv/state_machine.h"
@@ -66,7 +67,7 @@ text::Json DiskSummaryJson(const DiskSummary& disk) {
 Result<Inspection> Inspection::Open(const std::string& path) {
   Inspection inspection;
   inspection.disk_.directory = storage::AbsolutePath(path);
-  CAIRN_RETURN_IF_ERROR(inspection.Tolerate(inspection.ReadIdentity()));
+  CAIRN_RETURN_IF_ERROR(inspection.Tolerate(inspection.ReadIdentity(path)));
   CAIRN_RETURN_IF_ERROR(CheckNotRunning(inspection.disk_));
   Status read = inspection.Tolerate(inspection.ReadLedger());
   read = read.ok() && !inspection.ledger_ ? inspection.ReadFragments() : read;
@@ -85,7 +86,7 @@ Status Inspection::Tolerate(const Status& status) {
   return Status::Ok();
 }
 
-Status Inspection::ReadIdentity() {
+Status Inspection::ReadIdentity(const std::string& given_path) {
   const std::string file = disk_.directory + "/identity";
   const auto is_file = [](const std::string& path) {
     std::error_code error;
@@ -100,7 +101,7 @@ Status Inspection::ReadIdentity() {
   if (identity.status().code() == Code::kIntegrity && !has_ledger) {
     std::error_code error;
     return Status::Usage(
-        disk_.directory +
+        system::ShownPath(given_path, disk_.directory) +
         (std::filesystem::exists(disk_.directory, error) ? " is not a node's data directory"
                                                          : " does not exist") +
         ". Name the directory of one node, such as data/node1 or cairn-dev/node1.");

@@ -49,7 +49,7 @@ class Inspection {
  private:
   /// Adds damage to the problems, and returns any other error.
   Status Tolerate(const Status& status);
-  Status ReadIdentity();
+  Status ReadIdentity(const std::string& given_path);
   Status ReadLedger();
   Status ReadFragments();
   Status ReadState();

@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/system/shown_path.h"
 #include "core/kv/state_machine.h"
 #include "storage/directory/identity.h"
 #include "storage/files/files.h"
@@ -244,7 +245,8 @@ Result<Survivors> OpenSurvivors(const std::vector<std::string>& paths, std::opti
     if (std::count(seen.begin(), seen.end(), seen.back()) > 1) {
       return Status::Usage(seen.back() + " is named twice. Name each directory once.");
     }
-    Result<std::vector<Survivor>> found = OpenDirectory(seen.back(), up_to);
+    Result<std::vector<Survivor>> found =
+        OpenDirectory(system::IsMissingSecret(path) ? path : seen.back(), up_to);
     if (!found.ok()) {
       return found.status();
     }

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/system/shown_path.h"
 #include "base/text/lines.h"
 #include "base/text/mistake.h"
 #include "base/text/text.h"
@@ -81,7 +82,9 @@ Result<std::string> ReadSignedText(const std::string& path, std::size_t most) {
   }
   const Result<std::string> bytes = storage::ReadSmallFile(storage::AbsolutePath(path), 2 * most);
   if (!bytes.ok()) {
-    return Status::Usage("can't read it: " + bytes.status().message());
+    return Status::Usage("can't read it: " + (system::IsMissingSecret(path)
+                                                  ? "there is no such path"
+                                                  : bytes.status().message()));
   }
   Result<std::string> text = text::BareText(bytes.value());
   return text.ok() ? std::move(text) : Status::Integrity(text.status().message());

@@ -15,6 +15,7 @@
 #include "api/range.h"
 #include "base/common/limits.h"
 #include "base/system/clock.h"
+#include "base/system/shown_path.h"
 #include "base/text/mistake.h"
 #include "base/text/text.h"
 #include "cli/proofs/proof_file.h"
@@ -311,10 +312,11 @@ Code PrintVerdicts(const Streams& streams, const char* command, const ProveWords
     const chain::ProofGroup& group = group_of[i];
     const bool is_first = group.parts.empty() || index[group.parts.front()] == i;
     code = code == Code::kOk ? group.status.code() : code;
+    const std::string path = system::ShownPath(words.files[i], words.files[i]);
     if (words.json) {
-      *streams.out << text::Dump(ProvenJson(words.files[i], files[i], group)) << "\n";
+      *streams.out << text::Dump(ProvenJson(path, files[i], group)) << "\n";
     } else if (is_first && !group.status.ok()) {
-      *streams.err << "cairn prove " << command << ": " << text::Printable(words.files[i]) << ": "
+      *streams.err << "cairn prove " << command << ": " << text::Printable(path) << ": "
                    << text::EscapeInvisible(group.status.message()) << "\n";
     } else if (is_first) {
       *streams.out << text::Printable(words.files[i]) << " " << VerdictOf(group) << "\n";

@@ -1,0 +1,23 @@
+#pragma once
+// Keeps a token that was given in place of a path out of error messages.
+
+#include <filesystem>
+#include <string>
+#include <system_error>
+
+#include "base/common/printable.h"
+
+namespace cairn::system {
+
+/// Returns true if nothing exists at the path, and it looks like a secret. Pass the path as it was typed.
+[[nodiscard]] inline bool IsMissingSecret(const std::string& path) {
+  std::error_code error;
+  return MayBeSecret(path) && !std::filesystem::exists(path, error);
+}
+
+/// Returns `shown`, the form of `path` for a message, or a placeholder if IsMissingSecret(path).
+[[nodiscard]] inline std::string ShownPath(const std::string& path, const std::string& shown) {
+  return IsMissingSecret(path) ? std::string("the given path ") + kHiddenSecret : shown;
+}
+
+}  // namespace cairn::system
