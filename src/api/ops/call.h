@@ -5,8 +5,6 @@
 
 namespace cairn::ops {
 
-/// The pause before a call is sent again: a node without a leader may have found one by then.
-inline constexpr Micros kPause = 50'000;
 inline constexpr const char* kNoAnswer = "the node has not answered in time";
 
 class Call final : public Op {

@@ -5,6 +5,9 @@ namespace cairn::ops {
 Step Compound::Next(Micros now) {
   entries_.clear();
   while (!ended()) {
+    if (now < paused_until_) {
+      return {.kind = Step::Kind::kWait, .until = paused_until_};
+    }
     if (awaited_ != nullptr) {
       const Step step = awaited_->Next(now);
       if (step.kind == Step::Kind::kCall || step.kind == Step::Kind::kWait) {
@@ -16,6 +19,8 @@ Step Compound::Next(Micros now) {
           Fail(outcome);
           break;
         }
+        // An injected fault fails a call at once, so without a pause the next attempt would spin.
+        paused_until_ = outcome.reason() == Reason::kInjectedFault ? now + kPause : 0;
       }
     }
     Advance();

@@ -21,6 +21,8 @@
 namespace cairn::ops {
 
 inline constexpr Micros kNever = ~Micros{0};
+/// The pause before a call is sent again: a node without a leader may have found one by then.
+inline constexpr Micros kPause = 50'000;
 
 /// How long an op may take. All times are on the clock that the driver passes to Next.
 struct Terms {
@@ -112,6 +114,7 @@ class Compound : public Op {
   Op* awaited_ = nullptr;
   std::vector<api::Entry> entries_;
   bool emits_ = false;
+  Micros paused_until_ = 0;
 };
 
 /// The bytes that an entry takes in memory.

@@ -102,6 +102,27 @@ TEST_F(QueueTest, WaitingOutlastsACompactionAndATimeWithoutALeader) {
   EXPECT_TRUE(queue.status().ok());
 }
 
+TEST_F(QueueTest, WaitersPauseBetweenCallsThatAnInjectedFaultRefuses) {
+  Join(2);
+  Queue queue(&node_.session, {.name = "q", .lease = 1});
+  Observer observer("q");
+  for (Op* const op : std::initializer_list<Op*>{&queue, &observer}) {
+    ASSERT_TRUE(Waits(op));
+    std::vector<Micros> refused_at;
+    node_.before = [&](const api::CallBody&) {
+      refused_at.push_back(node_.now);
+      return api::AnswerOf({Code::kUnavailable, "injected", Reason::kInjectedFault});
+    };
+    ASSERT_TRUE(Waits(op));
+    ASSERT_EQ(refused_at.size(), 3U);
+    EXPECT_EQ(refused_at.back() - refused_at.front(), 2 * kPause);
+    node_.before = nullptr;
+  }
+  Delete(2);
+  ASSERT_FALSE(Waits(&queue));
+  EXPECT_TRUE(queue.status().ok());
+}
+
 TEST_F(QueueTest, LeavingAtAnyStepLeavesNoKeyBehindAndTakesNoneFromAHolder) {
   Join(2);
   for (const api::LeaseId lease : {1, 2}) {
