@@ -265,6 +265,15 @@ class CrashtestSuites(_CrashtestCase):
         self.assertEqual((suite.get("tests"), suite.get("failures")), ("1", "1"))
         self.assertIn("| ]]><&\\x1b[2J\ufffd\\xff\\x00", suite.find("testcase/failure").text)
 
+    def test_a_posix_shell_repeats_the_command_with_the_same_words(self):
+        words = ["", "it's \\ $HOME ä", "two\nlines\n", "\t\x1b[2J1\x7f\u009b\u200b'%\n"]
+        done = self.crashtest(3, "--point", "1:before", "--", "false", *words)
+        repeat = re.search(r"(?s)repeat it with: .*? -- false (.*')\n", done.text)[1]
+        self.assertTrue(repeat.replace("\n", "").isprintable(), repeat)
+        printed = subprocess.run(["sh", "-c", rf"printf '%s\0' {repeat}"], check=True,
+                                 stdout=subprocess.PIPE).stdout
+        self.assertEqual(printed.decode().split("\0")[:-1], words)
+
 
 class CrashtestPoints(_CrashtestCase):
     def test_an_http_client_gets_an_error_on_both_sides_of_the_commit(self):

@@ -8,9 +8,10 @@
 
 namespace cairn::text {
 
-/// Returns "1 block" or "1,234 blocks". The plural of `noun` must be formed with an "s".
-[[nodiscard]] inline std::string Plural(std::uint64_t count, const char* noun) {
-  return CountText(count) + " " + noun + (count == 1 ? "" : "s");
+/// Returns "1 block" or "1,234 blocks". `ending` forms the plural of `noun`.
+[[nodiscard]] inline std::string Plural(std::uint64_t count, const char* noun,
+                                        const char* ending = "s") {
+  return CountText(count) + " " + noun + (count == 1 ? "" : ending);
 }
 
 }  // namespace cairn::text

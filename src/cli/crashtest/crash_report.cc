@@ -7,6 +7,8 @@
 #include <deque>
 #include <fstream>
 
+#include "base/text/mistake.h"
+#include "base/text/plural.h"
 #include "base/text/text.h"
 #include "cli/offline/new_cluster_words.h"
 
@@ -18,17 +20,6 @@ constexpr std::size_t kRowsAfterPoint = 20;
 constexpr std::size_t kOutputLines = 12;
 constexpr std::size_t kOutputLineBytes = 300;
 constexpr std::streamoff kOutputTailBytes = 16 * 1024;
-
-/// Escapes control characters and invalid UTF-8 as text::Quote does, but leaves quotes and backslashes alone.
-std::string EscapeControls(std::string_view line) {
-  const std::string quoted = text::Quote(line, line.size());
-  std::string printable;
-  for (std::size_t i = 1; i + 1 < quoted.size(); ++i) {
-    i += quoted[i] == '\\' && (quoted[i + 1] == '"' || quoted[i + 1] == '\\') ? 1 : 0;
-    printable += quoted[i];
-  }
-  return printable;
-}
 
 std::string EscapeXml(std::string_view lines) {
   std::string xml;
@@ -46,17 +37,19 @@ std::string EscapeXml(std::string_view lines) {
   return xml;
 }
 
-/// Quotes a word for the shell. The form $'...' keeps control characters out of the terminal.
+/// Quotes a word for any POSIX shell. printf produces the bytes that a terminal would obey or hide, except
+/// newlines, which command substitution would drop.
 std::string CommandWord(const std::string& word) {
-  if (EscapeControls(word) == word) {
-    return word.empty() ? "''" : offline::ShellWord(word);
+  std::string joined = word;
+  std::erase(joined, '\n');
+  const bool is_printable = text::Printable(joined) == joined;
+  std::string quoted;
+  for (const char c : offline::ShellWord(word)) {
+    quoted += is_printable || c == '\n' || (c >= ' ' && c <= '~')
+                  ? std::string(1, c)
+                  : fmt::format(R"sh('"$(printf '\{:03o}')"')sh", static_cast<unsigned char>(c));
   }
-  const std::string quoted = text::Quote(word, word.size());
-  std::string escaped = "$'";
-  for (const char c : quoted.substr(1, quoted.size() - 2)) {
-    escaped += c == '\'' ? "\\'" : std::string(1, c);
-  }
-  return escaped + "'";
+  return word.empty() ? "''" : quoted;
 }
 
 std::string RepeatCommand(const RunOptions& options, const CrashPoint& point, const CrashRun& run) {
@@ -159,12 +152,13 @@ std::string Details(const RunOptions& options, const CrashPoint& point, const Cr
         "  Without --check, the command must recover and exit 0. If it may stop with an error, "
         "verify its data with --check.\n";
   }
-  return details + "  output: " + EscapeControls(folder) + kCommandOutput +
+  return details + "  output: " + text::Printable(folder) + kCommandOutput +
          "\n  repeat it with: " + RepeatCommand(options, point, run) + "\n";
 }
 
 std::string ResultText(Verdict verdict, api::CallKind kind, const CrashRun& run) {
-  const auto made = std::ranges::count(run.calls, kind, &LoggedCall::kind);
+  const auto made =
+      static_cast<std::uint64_t>(std::ranges::count(run.calls, kind, &LoggedCall::kind));
   switch (verdict) {
     case Verdict::kPassed:
       return run.exit_code == 0 ? "ok"
@@ -179,10 +173,9 @@ std::string ResultText(Verdict verdict, api::CallKind kind, const CrashRun& run)
     case Verdict::kNotReached:
       break;
   }
-  return fmt::format("NOT REACHED (exit {} after {} {}{})", run.exit_code, made, NameOf(kind),
-                     made == 1                       ? ""
-                     : kind == api::CallKind::kWatch ? "es"
-                                                     : "s");
+  return fmt::format(
+      "NOT REACHED (exit {} after {})", run.exit_code,
+      text::Plural(made, NameOf(kind).c_str(), kind == api::CallKind::kWatch ? "es" : "s"));
 }
 
 }  // namespace
@@ -241,17 +234,16 @@ std::string LastLinesOf(const std::string& path) {
   std::deque<std::string> lines;
   for (std::string line; std::getline(file, line);) {
     line.erase(line.find_last_not_of("\r\t ") + 1);
-    std::ranges::replace(line, '\t', ' ');
     if (!line.empty()) {
       lines.push_back(line.size() > kOutputLineBytes ? line.substr(0, kOutputLineBytes) + "..."
                                                      : line);
     }
   }
-  std::string text;
+  std::string shown;
   for (std::size_t i = lines.size() - std::min(lines.size(), kOutputLines); i < lines.size(); ++i) {
-    text += "    | " + EscapeControls(lines[i]) + "\n";
+    shown += "    | " + text::Printable(lines[i]) + "\n";
   }
-  return text;
+  return shown;
 }
 
 std::string JUnitXml(const std::vector<PointReport>& reports, const std::string& error) {
@@ -259,10 +251,10 @@ std::string JUnitXml(const std::vector<PointReport>& reports, const std::string&
   const auto add = [&cases](const std::string& name, Micros took, const char* element,
                             const std::string& message, const std::string& body) {
     cases += fmt::format(R"(  <testcase classname="cairn.crashtest" name="{}" time="{:.3f}">)",
-                         EscapeXml(EscapeControls(name)), static_cast<double>(took) / 1e6);
+                         EscapeXml(text::Printable(name)), static_cast<double>(took) / 1e6);
     if (element != nullptr) {
       cases += fmt::format(R"(<{0} message="{1}">{2}</{0}>)", element,
-                           EscapeXml(EscapeControls(message)), EscapeXml(body));
+                           EscapeXml(text::Printable(message)), EscapeXml(body));
     }
     cases += "</testcase>\n";
   };

@@ -14,6 +14,7 @@
 #include <ostream>
 #include <utility>
 
+#include "base/text/plural.h"
 #include "base/text/text.h"
 #include "cli/crashtest/crash_report.h"
 #include "cli/crashtest/point_runner.h"
@@ -40,10 +41,6 @@ struct CrashtestOptions {
   bool begin = false;
   bool end = false;
 };
-
-std::string Plural(std::size_t count, const char* one, const char* many) {
-  return fmt::format("{} {}", count, count == 1 ? one : many);
-}
 
 void Discard(const std::string& folder) {
   std::error_code ignored;
@@ -239,13 +236,13 @@ class Crashtest {
     const bool is_sample = plan_.points.size() < plan_.possible;
     json_["writes"] = count(api::CallKind::kWrite);
     json_["sampled"] = is_sample;
-    std::string line = Plural(count(api::CallKind::kWrite), "write", "writes");
+    std::string line = text::Plural(count(api::CallKind::kWrite), "write");
     if (*faults_.rbegin() >= Fault::kLateWatch) {
-      line += ", " + Plural(count(api::CallKind::kRead), "read", "reads") + ", " +
-              Plural(count(api::CallKind::kWatch), "watch", "watches");
+      line += ", " + text::Plural(count(api::CallKind::kRead), "read") + ", " +
+              text::Plural(count(api::CallKind::kWatch), "watch", "es");
     }
     Print(fmt::format(
-        "{}; {}{}; about {}", line, Plural(plan_.possible, "crash point", "crash points"),
+        "{}; {}{}; about {}", line, text::Plural(plan_.possible, "crash point"),
         is_sample ? fmt::format("; testing an even sample of {}", plan_.points.size()) : "",
         DurationText(plan_.points, options_, run.took)));
     if (const std::vector<std::string> names = NamesOf(plan_.not_applicable); !names.empty()) {
