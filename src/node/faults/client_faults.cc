@@ -1,7 +1,6 @@
 #include "node/faults/client_faults.h"
 
 #include <algorithm>
-#include <array>
 #include <iterator>
 
 #include "base/system/clock.h"
@@ -52,8 +51,10 @@ ClientFaults::CallId ClientFaults::IdOf(const door::ReturnAddress& address) {
   return {address.port, address.connection, address.call_id};
 }
 
-void ClientFaults::CutClients(std::span<const std::uint64_t> /*spared*/) {
-  Doors::CutClients(std::array{test_connection_, std::exchange(cutting_connection_, 0)});
+void ClientFaults::CutClients(std::span<const std::uint64_t> spared) {
+  std::vector all = {test_connection_, std::exchange(cutting_connection_, 0)};
+  std::ranges::copy(spared, std::back_inserter(all));
+  Doors::CutClients(all);
 }
 
 void ClientFaults::BreakWatches() { breaks_watches_until_ = system::MonotonicNow() + kBreakTime; }

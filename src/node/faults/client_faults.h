@@ -30,8 +30,8 @@ class ClientFaults final : public door::Doors {
   ClientFaults(std::vector<std::unique_ptr<Door>> doors, const kv::StateMachine* machine,
                bool is_crash_test);
 
-  /// Spares the test's connection and the one that has requested the cut, whatever the argument is.
-  void CutClients(std::span<const std::uint64_t> /*spared*/) override;
+  /// Also spares the test's connection, and the connection that has requested the cut.
+  void CutClients(std::span<const std::uint64_t> spared) override;
   void BreakWatches() override;
 
   [[nodiscard]] bool MayReceive() override { return !released_.empty() || Doors::MayReceive(); }
