@@ -21,6 +21,11 @@ from harness.ports import Ports
 from harness.tools import processes_in, python_with, require
 
 GUIDE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "use" / "recovery-tests.md"
+# A shell function that returns once the node has that many waiting watches.
+AWAIT_WATCHES = """await_watches() {
+    until curl -s "$CAIRN_HTTP_URL/metrics" | grep -q "^cairn_watches $1$"; do sleep 0.05; done
+}
+"""
 
 
 class _CrashtestCase(ProcessTest):
@@ -171,8 +176,9 @@ class CrashtestFaults(_CrashtestCase):
 
     def test_a_lease_that_did_not_expire_is_no_pass(self):
         done = self.crashtest(3, "--point", "2:lease", "--", "sh", "-c", """
-            lease=$(cairn lease grant 50s); timeout 2 cairn put k v
-            cairn lease revoke "${lease%% *}"; sleep 0.5""")
+            lease=$(cairn lease grant 50s); cairn put k v &
+            until grep -q "client write 2" "$CAIRN_RUN_DIR/../node.log"; do sleep 0.05; done
+            cairn lease revoke "${lease%% *}"; wait""")
         self.assertIn("skipped (the command went on before a lease expired", done.text)
 
     def test_the_history_is_compacted_although_the_marks_end_at_once(self):
@@ -185,17 +191,20 @@ class CrashtestFaults(_CrashtestCase):
 
     def test_a_closed_watch_gives_no_points(self):
         require("etcdctl")
+        require("curl")
+        # The node counts a watch as open for 20 ms after its last call.
         report = self.crashtest(0, "--json", "--faults", "before,watch", "--setup", "cairn put k v",
-                                "--", "sh", "-c", """
-            etcdctl watch k --rev 2 -- sh -c 'sleep 0.2; kill $PPID'
-            sleep 1; cairn put k w""").json
+                                "--", "sh", "-c", AWAIT_WATCHES + """
+            etcdctl watch k --rev 2 &
+            await_watches 1; kill $!; await_watches 0; sleep 0.02; cairn put k w""").json
         self.assertEqual(report["not_applicable"], ["watch"])
 
     def test_cairns_own_watch_survives_all_faults_of_watches(self):
+        require("curl")
         done = self.crashtest(0, "--faults", "watch,compact,late-watch", "--settle", "0.4", "--",
-                              "sh", "-c", """cd "$CAIRN_RUN_DIR";
-            cairn watch "" --prefix >events 2>log &
-            until grep -q watching log; do sleep 0.05; done; sleep 0.5; cairn put k v
+                              "sh", "-c", AWAIT_WATCHES + """cd "$CAIRN_RUN_DIR";
+            cairn watch "" --prefix >events &
+            await_watches 1; cairn put k v
             until grep -q '"v"' events; do sleep 0.05; done; test "$(wc -l <events)" = 1""")
         self.assertEqual(done.text.count(" ... ok"), 3, done.text)
 
