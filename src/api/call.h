@@ -105,6 +105,8 @@ struct HeadCall {
   bool recover = false;
   /// Asks for a proof of these entries under the head. An older node sends only the head.
   std::optional<EntriesQuery> entries = {};
+  /// The size of the head that the proof must continue (core/chain/audit.h), or 0. An older node ignores it.
+  Slot after = 0;
 };
 
 /// Asks for the receipt of one request (core/chain/proof.h). The reply is a ProofFile.
@@ -122,6 +124,7 @@ struct ReceiptCall {
   Revision revision = 0;
   /// The caller can verify a receipt with the request's outcome, and gets one if a majority can sign it.
   bool with_outcome = false;
+  Slot after = 0;  ///< As in HeadCall.
 };
 
 /// One step of a backup. The reply is a BackupPart. After each step but kDone, the node keeps its base where

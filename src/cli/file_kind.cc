@@ -38,6 +38,8 @@ constexpr FileArgument kFileArguments[] = {
     {"restore", "FILE", {FileKind::kBackup}},
     {"import", "FILE", {FileKind::kExport, FileKind::kEtcdSnapshot}},
     {"prove verify", "FILE", {FileKind::kProof}},
+    {"prove verify", "--after", {FileKind::kProof}},
+    {"history", "--after", {FileKind::kProof}},
     {"prove show", "FILE", {FileKind::kProof}},
     {"receipt", "WHAT", {}},
     {"head check", "OLD", {FileKind::kProof}},

@@ -97,6 +97,22 @@ CLI::Validator NotNegative() {
       "");
 }
 
+CLI::Option* AddAfter(CLI::App* verb, TrustWords* words) {
+  CLI::Option* after = verb->add_option("--after", words->after,
+                                        "a head or proof that you have verified; the proof must "
+                                        "continue its history and keys")
+                           ->check(NotEmpty("name a file, or omit the option"))
+                           ->type_name("FILE");
+  verb->add_option("--accept-unlinked", words->unlinked,
+                   "accept that dropped hashes leave no path from the head of this size")
+      ->check(NotNegative())
+      ->check(NotEmpty("give a size, or omit the option"))
+      ->needs(after)
+      ->type_name("SIZE")
+      ->allow_extra_args(false);
+  return after;
+}
+
 CLI::Option* AddAt(CLI::App* verb, const std::shared_ptr<Words>& words, const char* name,
                    const char* what) {
   return verb

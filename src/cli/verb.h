@@ -82,6 +82,8 @@ CLI::Option* AddNodes(CLI::App* verb, const char* name, std::vector<NodeId>* nod
 /// Adds an option that sets `words->at`.
 CLI::Option* AddAt(CLI::App* verb, const std::shared_ptr<Words>& words, const char* name,
                    const char* what);
+/// Adds `--after`, which it returns, and `--accept-unlinked`.
+CLI::Option* AddAfter(CLI::App* verb, TrustWords* words);
 /// Adds a key or value that is taken exactly as typed: the parser's conversion would change some.
 void AddBytes(CLI::App* verb, const char* name, std::string* bytes, const char* what);
 /// Refuses an empty word, such as a shell makes of a variable that is not set. `hint`: what to write instead.

@@ -321,6 +321,7 @@ Status HeadMemory::Take(const chain::Proof& proof, const chain::Proven& proven,
   if (known.kinship != chain::Kinship::kSame) {
     chain::Proof head = proof;
     head.request.reset();
+    head.after = {};  // Older releases read the same file.
     std::string problem =
         Store(chain::HasRegrouping(proof) ? FolderOf(origin) + kRegroupedHead : PathOf(origin),
               FormatProof(head),

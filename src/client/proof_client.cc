@@ -35,6 +35,12 @@ ProofClient::ProofClient(Client* client, chain::Trusted trusted, bool no_outcome
   if (trusted_.cluster_key.empty()) {
     trusted_.cluster_key = client->cluster().cluster_key;
   }
+  if (trusted_.kept != nullptr) {
+    const chain::Head& kept = trusted_.kept->head.head;
+    trusted_.cluster_key = trusted_.cluster_key.empty() ? kept.origin : trusted_.cluster_key;
+    after_ = kept.size;
+    audit_.emplace(trusted_);
+  }
 }
 
 Result<HeadMemory::Met> ProofClient::Ask(const api::CallBody& call, int depth) {
@@ -43,7 +49,24 @@ Result<HeadMemory::Met> ProofClient::Ask(const api::CallBody& call, int depth) {
                      : Status(result.code, result.message, result.reason);
 }
 
+Status ProofClient::CheckContinues(const std::string& file) {
+  const Result<chain::Proof> proof = chain::ParseProof(file);
+  if (proof.ok() && proof->after.size == 0) {
+    return Status::Usage(
+        "the node runs an older release, which ignores --after: upgrade it, or ask another node "
+        "with --node");
+  }
+  Status status = proof.ok() ? audit_->Check(proof.value()).status() : proof.status();
+  if (status.ok()) {  // The kept file has confirmed these.
+    trusted_.recoveries.merge(chain::ClaimedBy(proof.value()).recoveries);
+  }
+  return status;
+}
+
 Result<HeadMemory::Met> ProofClient::Check(const std::string& file, int depth) {
+  if (Status status = audit_ && depth == 0 ? CheckContinues(file) : Status::Ok(); !status.ok()) {
+    return status;
+  }
   Result<HeadMemory::Met> checked = memory_.Check(client_->formed(), trusted_, file);
   if (checked.status().code() == Code::kIntegrity && depth < kMaxConfirmedRenewals) {
     checked = ConfirmRenewal(file, depth, checked.status());
@@ -85,7 +108,7 @@ Result<HeadMemory::Met> ProofClient::ConfirmRenewal(const std::string& file, int
 }
 
 Result<HeadMemory::Met> ProofClient::HeadSince(Slot slot, std::uint64_t older) {
-  return Ask(api::HeadCall{.slot = slot, .older = older});
+  return Ask(api::HeadCall{.slot = slot, .older = older, .after = after_});
 }
 
 Result<HeadMemory::Met> ProofClient::Head(Slot slot) {
@@ -129,6 +152,7 @@ Result<HeadMemory::Met> ProofClient::Head(Slot slot) {
 
 Result<HeadMemory::Met> ProofClient::Receipt(api::ReceiptCall call) {
   call.with_outcome = !no_outcome_;
+  call.after = after_;
   Result<HeadMemory::Met> asked = Ask(call);
   if (no_outcome_ || !asked.ok() || asked->proven.statement || !asked->proven.request) {
     return asked;
@@ -143,12 +167,29 @@ Result<HeadMemory::Met> ProofClient::Receipt(api::ReceiptCall call) {
   return met;
 }
 
+Status ProofClient::ExplainNoChanges(Revision first, const Status& refusal) {
+  if (refusal.code() != Code::kUsage && refusal.code() != Code::kCompacted) {
+    return refusal;
+  }
+  // A cluster that has lost its history also lacks these revisions, and only its head shows that.
+  if (const Status head = HeadSince(0, 0).status(); head.code() == Code::kIntegrity) {
+    return head;
+  }
+  return refusal.code() == Code::kUsage
+             ? refusal
+             : Status(Code::kCompacted, refusal.message() + "; the audit continues at revision " +
+                                            std::to_string(first) +
+                                            ", and a later --from leaves a gap");
+}
+
 Status ProofClient::Entries(api::EntriesQuery query,
                             const std::function<Status(const HeadMemory::Met&)>& take) {
+  const bool resumes = audit_ && query.of_changes && query.first == 0;
+  query.first = resumes ? audit_->NextRevision(query.from, query.to) : query.first;
   for (;;) {
-    const Result<HeadMemory::Met> met = Ask(api::HeadCall{.entries = query});
+    const Result<HeadMemory::Met> met = Ask(api::HeadCall{.entries = query, .after = after_});
     if (!met.ok()) {
-      return met.status();
+      return resumes ? ExplainNoChanges(query.first, met.status()) : met.status();
     }
     const std::optional<chain::Statement>& part = met->proven.statement;
     if (!part) {
@@ -175,12 +216,15 @@ Status ProofClient::Entries(api::EntriesQuery query,
     query.first = part->next_position.revision;
     query.offset = part->next_position.offset;
     query.revision = part->question.revision;
+    after_ = audit_ ? met->proven.head.head.size : 0;
   }
 }
 
 Result<HeadMemory::Met> ProofClient::Refresh(const chain::Proof& receipt) {
-  api::ReceiptCall call{
-      .slot = receipt.slot, .index = receipt.request->index, .hash_only = !receipt.request->shown};
+  api::ReceiptCall call{.slot = receipt.slot,
+                        .index = receipt.request->index,
+                        .hash_only = !receipt.request->shown,
+                        .after = after_};
   if (receipt.statement && !no_outcome_) {
     Result<HeadMemory::Met> whole = Receipt(call);
     if (whole.ok() && !whole->proven.statement && whole->proof.header == receipt.header) {

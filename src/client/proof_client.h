@@ -5,12 +5,14 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
 
 #include "api/call.h"
 #include "client/client.h"
 #include "client/head_memory.h"
+#include "core/chain/audit.h"
 #include "core/chain/proof_check.h"
 
 namespace cairn::client {
@@ -19,6 +21,7 @@ class ProofClient {
  public:
   /// `client` is not owned. Without a key in `trusted`, the key is that of the cluster file, else the
   /// one that was met first. With `no_outcome`, receipts have the kind that verifiers up to release 0.3 read.
+  /// If `trusted` has a kept file, each proof must continue it (core/chain/audit.h).
   ProofClient(Client* client, chain::Trusted trusted, bool no_outcome = false);
 
   /// The newest head; it covers at least the slot, and all that was remembered. It is remembered from
@@ -35,7 +38,8 @@ class ProofClient {
   /// receipt has an outcome, so has the new one, unless its block is pruned.
   [[nodiscard]] Result<HeadMemory::Met> Refresh(const chain::Proof& receipt);
   /// Passes the proof of each part of the entries or changes to `take`, in order, until that returns an error.
-  /// All parts have one revision.
+  /// All parts have one revision. In an audit, each part continues the part before it, and changes begin
+  /// where the kept file's changes end, unless the query has a first revision.
   [[nodiscard]] Status Entries(api::EntriesQuery query,
                                const std::function<Status(const HeadMemory::Met&)>& take);
 
@@ -43,6 +47,9 @@ class ProofClient {
   /// `depth` is the number of proofs that wait for this one to confirm a renewal.
   Result<HeadMemory::Met> Ask(const api::CallBody& call, int depth = 0);
   Result<HeadMemory::Met> Check(const std::string& file, int depth);
+  [[nodiscard]] Status CheckContinues(const std::string& file);
+  /// Returns the reason why the changes from the revision `first` on can't continue the audit.
+  [[nodiscard]] Status ExplainNoChanges(Revision first, const Status& refusal);
   /// Checks the file again after the cluster has proven its renewal. Returns `refusal` if there is no
   /// such proof.
   Result<HeadMemory::Met> ConfirmRenewal(const std::string& file, int depth, const Status& refusal);
@@ -52,6 +59,8 @@ class ProofClient {
   chain::Trusted trusted_;
   bool no_outcome_;
   std::set<chain::Recovery> confirmed_;  // the renewals in trusted_ that the user did not name
+  std::optional<chain::Audit> audit_;
+  Slot after_ = 0;  // the size of the head that the next proof must continue
 };
 
 }  // namespace cairn::client

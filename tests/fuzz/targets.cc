@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <deque>
 #include <future>
 
 #include "api/interception.h"
@@ -11,7 +12,10 @@
 #include "cli/offline/import_lines.h"
 #include "cli/offline/import_rows.h"
 #include "cli/offline/import_snapshot.h"
+#include "core/chain/audit.h"
+#include "core/chain/demands.h"
 #include "core/chain/fork.h"
+#include "core/chain/known_head.h"
 #include "core/chain/record.h"
 #include "core/chain/sha256.h"
 #include "core/checkpoint/index_parser.h"
@@ -233,11 +237,39 @@ std::vector<std::string> TransactionSamples(std::uint64_t seed) {
 }
 
 /// What was decoded has exactly one encoding, and can be checked, whatever it says.
+const chain::ProofStage& SharedProofStage() {
+  static const chain::ProofStage stage;
+  return stage;
+}
+
+void Audits(std::string_view bytes) {
+  static const auto kept = std::make_shared<const chain::Proven>(
+      chain::CheckProof(SharedProofStage().ProofOfEntries("k", "l"), SharedProofStage().trusted())
+          .value());
+  chain::Audit audit({.cluster_key = kept->head.head.origin, .kept = kept, .unlinked = {30}});
+  std::deque<chain::Proven> valid;
+  std::vector<const chain::Proven*> all;
+  std::string joined;
+  for (const std::string_view part : chain::SplitProofs(bytes)) {
+    joined += part;
+    const Result<chain::Proof> proof = chain::ParseProof(part);
+    if (const auto proven = proof.ok() ? audit.Check(proof.value()) : proof.status(); proven.ok()) {
+      all.push_back(&valid.emplace_back(proven.value()));
+      (void)chain::CheckAgainstKnownHead(*kept, proof.value(), &valid.back());
+    }
+  }
+  CAIRN_CHECK(joined == bytes, "the parts are the whole file");
+  for (const chain::ProofGroup& group : chain::GroupParts(all)) {
+    (void)chain::CheckDemands({.newest = true, .append_only = true}, group);
+  }
+}
+
 void Proofs(std::string_view bytes) {
   if (const Result<chain::Proof> proof = chain::ParseProof(bytes); proof.ok()) {
     CAIRN_CHECK(chain::FormatProof(proof.value()) == bytes, "a proof has one encoding");
     (void)chain::CheckProof(proof.value(), chain::ClaimedBy(proof.value()));
   }
+  Audits(bytes);
   if (const Result<chain::Fork> fork = chain::ParseFork(bytes); fork.ok()) {
     CAIRN_CHECK(chain::FormatFork(fork.value()) == bytes, "evidence has one encoding");
   }
@@ -255,14 +287,18 @@ void Proofs(std::string_view bytes) {
   (void)DecodeSigners(bytes);
 }
 std::vector<std::string> ProofSamples(std::uint64_t seed) {
-  static const chain::ProofStage stage;
+  const chain::ProofStage& stage = SharedProofStage();
   const Slot slot = seed % 80;
   const std::string head = stage.HeadOf(80, {1, 2, 3});
   const chain::Proof receipt =
       chain::ProveRequest(stage.archive(), stage.At(slot), 0, seed % 2 == 0, head).value();
   const chain::Proof newest = chain::ProveHead(stage.archive(), stage.At(79), slot, head).value();
   const Signers signers = chain::SignersOf(3);
+  chain::Archive after = stage.archive();
+  after.after = 30;
   return {FormatProof(receipt),
+          FormatProof(chain::Refresh(after, receipt, head).value()),
+          FormatProof(stage.ProofOfChanges(false)) + FormatProof(stage.ProofOfChanges(true)),
           FormatProof(newest),
           FormatProof(stage.ReceiptWithOutcome()),
           FormatProof(stage.ProofOfEntries("k", "l")),

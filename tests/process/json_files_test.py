@@ -24,11 +24,14 @@ receipt --of k -o >
 receipt --of k --archive <archive
 receipt refresh <receipt
 head -o >
+head --after <head
+history k --proof > --after <head
 head check <head <head
 head evidence <evidence --cluster-key {forked}
 head witness <head
 head join <head <lines
 prove verify <receipt --value <value --head <head
+prove verify <head --after <head
 prove show <receipt
 backup >
 backup > --after <backup

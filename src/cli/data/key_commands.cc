@@ -160,6 +160,7 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
                 "leave the outcome out of the receipt, for verifiers up to release 0.3")
       ->needs("--receipt");
   AddTrust(put, &put_words->trust);
+  AddAfter(put, &put_words->trust)->needs("--receipt");
   AddNode(put, "--node", &put_words->node, "ask this node first");
   put->footer(kDashes);
 
@@ -238,6 +239,7 @@ void AddReads(CLI::App* app, const std::shared_ptr<Context>& context) {
       ->needs(proof)
       ->excludes("--raw");
   AddTrust(get, &words->trust);
+  AddAfter(get, &words->trust)->needs(proof);
   get->footer(kDashes);
 }
 
@@ -258,7 +260,8 @@ void AddPast(CLI::App* app, const std::shared_ptr<Context>& context) {
           ->type_name("FILE");
   history->add_flag("--prefix", words->prefix, "prove all keys that begin with KEY")->needs(proof);
   history
-      ->add_option("--from", words->from, "the proof's first revision (default: the oldest kept)")
+      ->add_option("--from", words->from,
+                   "the proof's first revision (default: the oldest kept, or where --after ends)")
       ->check(NotNegative())
       ->needs(proof)
       ->type_name("REVISION");
@@ -266,6 +269,7 @@ void AddPast(CLI::App* app, const std::shared_ptr<Context>& context) {
   history->add_flag("--hash-only", words->hash_only, "leave the values out of the proof")
       ->needs(proof);
   AddTrust(history, &words->trust);
+  AddAfter(history, &words->trust)->needs(proof);
   history->footer(kDashes);
 
   auto compacted = std::make_shared<Words>();

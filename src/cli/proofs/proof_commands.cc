@@ -351,6 +351,7 @@ void AddReceipt(CLI::App* app, const std::shared_ptr<Context>& context) {
       ->excludes(at);
   AddNode(receipt, "--node", &words->node, "ask this node first");
   AddTrust(receipt, &words->trust);
+  AddAfter(receipt, &words->trust);
 }
 
 void AddHead(CLI::App* app, const std::shared_ptr<Context>& context) {
@@ -365,6 +366,7 @@ void AddHead(CLI::App* app, const std::shared_ptr<Context>& context) {
       ->type_name("SIZE");
   AddNode(head, "--node", &words->node, "ask this node first");
   AddTrust(head, &words->trust);
+  AddAfter(head, &words->trust);
   AddKeptHeads(head, context->exit_code, context->streams);
 }
 
@@ -413,7 +415,11 @@ void PrintProvenChanges(const Invocation& verb, const client::HeadMemory::Met& p
   }
 }
 
-Status CheckGetWithProof(const Words& words) {
+Status CheckGetWithProof(const Words& words, bool of_changes) {
+  if (std::error_code ignored;
+      of_changes && std::filesystem::equivalent(words.file, words.trust.after, ignored)) {
+    return Status::Usage("the audit still needs the file of --after; give --proof another name");
+  }
   if (words.at == Revision{0}) {
     return Status::Usage("revisions begin at 1; omit --at for the newest one");
   }
@@ -435,7 +441,40 @@ struct SavedParts {
   Revision first = 0;
   Revision revision = 0;
   std::string cluster_key;
+  std::string audit;  // With --after, the parts so far.
+
+  [[nodiscard]] std::string NextFile(const Words& words) const {
+    return words.file + (files.empty() ? "" : ".part" + std::to_string(files.size() + 1));
+  }
 };
+
+/// With --after, all parts go into one file, which is saved with the last part.
+Status SavePart(const Words& words, const client::HeadMemory::Met& part, SavedParts* all) {
+  const chain::Statement& statement = *part.proven.statement;
+  all->audit += chain::FormatProof(part.proof);
+  if (all->audit.size() > chain::kMaxAuditBytes) {
+    return {Code::kTooLarge,
+            "the proof exceeds the 256 MiB of one file: add --hash-only, or ask for fewer keys or "
+            "revisions"};
+  }
+  if (words.trust.after.empty() ||
+      (statement.next.empty() && statement.next_position.revision == 0)) {
+    const std::string file = all->NextFile(words);
+    Status saved = CheckProofPath(file, "proof");
+    saved = saved.ok()
+                ? config::SaveText(storage::AbsolutePath(file), std::exchange(all->audit, {}))
+                : saved;
+    if (!saved.ok()) {
+      return saved;
+    }
+    all->files.push_back(file);
+  }
+  all->first = all->first == 0 ? statement.question.begin.revision : all->first;
+  all->count += statement.entries.size() + statement.events.size();
+  all->revision = statement.question.revision;
+  all->cluster_key = part.proven.head.head.origin;
+  return Status::Ok();
+}
 
 int ReportSaved(const Invocation& verb, const char* op, bool of_changes, bool is_absent,
                 const SavedParts& all) {
@@ -471,26 +510,14 @@ int ReportSaved(const Invocation& verb, const char* op, bool of_changes, bool is
 int GetWithProof(const Invocation& verb, const Words& words, bool of_changes) {
   const char* const op = of_changes ? "history" : "get";
   const Result<chain::Trusted> trusted = GivenTrust(words.trust);
-  if (const Status usable = trusted.ok() ? CheckGetWithProof(words) : trusted.status();
+  if (const Status usable = trusted.ok() ? CheckGetWithProof(words, of_changes) : trusted.status();
       !usable.ok()) {
     return Reject(verb, op, usable);
   }
   SavedParts all;
-  const auto next_file = [&] {
-    return words.file + (all.files.empty() ? "" : ".part" + std::to_string(all.files.size() + 1));
-  };
   const auto save = [&](const client::HeadMemory::Met& part) {
-    const std::string file = next_file();
-    Status saved = CheckProofPath(file, "proof");
-    saved = saved.ok()
-                ? config::SaveText(storage::AbsolutePath(file), chain::FormatProof(part.proof))
-                : saved;
+    Status saved = SavePart(words, part, &all);
     if (saved.ok()) {
-      all.first = all.files.empty() ? part.proven.statement->question.begin.revision : all.first;
-      all.files.push_back(file);
-      all.count += part.proven.statement->entries.size() + part.proven.statement->events.size();
-      all.revision = part.proven.statement->question.revision;
-      all.cluster_key = part.proven.head.head.origin;
       PrintNews(verb, part);
     }
     if (saved.ok() && !verb.json) {
@@ -509,8 +536,8 @@ int GetWithProof(const Invocation& verb, const Words& words, bool of_changes) {
                       : Status(status.code(), status.message() + "; the proof ends early, with " +
                                                   all.files.back()));
   }
-  if (FileExists(next_file())) {
-    *verb.streams.err << next_file()
+  if (FileExists(all.NextFile(words))) {
+    *verb.streams.err << all.NextFile(words)
                       << " is left from an earlier run, and is no part of this proof\n";
   }
   return ReportSaved(verb, op, of_changes, all.count == 0 && !words.is_range(), all);

@@ -1,6 +1,7 @@
 #include "cli/proofs/proof_file.h"
 
 #include <filesystem>
+#include <memory>
 #include <utility>
 
 #include "base/system/shown_path.h"
@@ -20,6 +21,13 @@ std::string ConfiguredKey() {
   const Result<config::Cluster> cluster =
       path.ok() ? config::LoadCluster(path.value()) : Result<config::Cluster>(path.status());
   return cluster.ok() ? cluster->cluster_key : "";
+}
+
+/// The auditor has verified this file, so its keys and recoveries are trusted as they are.
+Result<chain::Proven> OpenKept(const std::string& path) {
+  const Result<chain::Proof> last = std::move(ReadParts(path).back());
+  return last.ok() ? chain::CheckProof(last.value(), chain::ClaimedBy(last.value()))
+                   : last.status();
 }
 
 }  // namespace
@@ -57,6 +65,15 @@ Result<chain::Trusted> GivenTrust(const TrustWords& words) {
     }
     trusted.recoveries.insert(*recovery);
   }
+  if (!words.after.empty()) {
+    Result<chain::Proven> kept = OpenKept(words.after);
+    if (!kept.ok()) {
+      return Status(kept.status().code(),
+                    "--after " + words.after + ": " + kept.status().message());
+    }
+    trusted.kept = std::make_shared<chain::Proven>(std::move(kept).value());
+    trusted.unlinked.insert(words.unlinked.begin(), words.unlinked.end());
+  }
   return trusted;
 }
 
@@ -87,6 +104,9 @@ Result<std::string> ReadSignedText(const std::string& path, std::size_t most) {
                                                   : bytes.status().message()));
   }
   Result<std::string> text = text::BareText(bytes.value());
+  if (!text.ok() && bytes->size() > 2 * chain::kMaxProofBytes) {
+    return Status::Integrity("the file is larger than any proof");
+  }
   return text.ok() ? std::move(text) : Status::Integrity(text.status().message());
 }
 
@@ -103,6 +123,23 @@ Result<ProofFile> OpenProof(const std::string& path, const chain::Trusted& trust
   Result<chain::Proven> proven = chain::CheckProof(proof.value(), trusted);
   return proven.ok() ? Result<ProofFile>({std::move(proof).value(), std::move(proven).value()})
                      : proven.status();
+}
+
+std::vector<Result<chain::Proof>> ReadParts(const std::string& path) {
+  const Result<std::string> text = ReadSignedText(path, chain::kMaxAuditBytes / 2);
+  if (!text.ok()) {
+    return {text.status()};
+  }
+  std::vector<Result<chain::Proof>> parts;
+  for (const std::string_view part : chain::SplitProofs(text.value())) {
+    parts.push_back(part.size() > chain::kMaxProofBytes
+                        ? Status::Integrity("the file is larger than any proof")
+                        : chain::ParseProof(std::string(text::Trim(part)) + "\n"));
+    if (!parts.back().ok()) {
+      break;
+    }
+  }
+  return parts;
 }
 
 std::string HeadText(const chain::Proven& proven) {

@@ -2,6 +2,7 @@
 // Proof files on the command line: what the user trusts, and how a file is read and checked.
 
 #include <CLI/CLI.hpp>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,8 @@ namespace cairn::cli {
 struct TrustWords {
   std::string cluster_key;
   std::vector<std::string> recoveries;  ///< SLOT:HASH
+  std::string after = {};               ///< The file that the auditor has kept.
+  std::vector<std::uint64_t> unlinked = {};
 };
 /// A key from "$(cat FILE)" without the mark and the CR that the file may have.
 [[nodiscard]] std::string BareWord(const std::string& word);
@@ -37,6 +40,9 @@ struct ProofFile {
 [[nodiscard]] Result<chain::Proof> ReadProof(const std::string& path);
 /// The same, and checks it.
 [[nodiscard]] Result<ProofFile> OpenProof(const std::string& path, const chain::Trusted& trusted);
+
+/// Reads a file with one proof or several. An error in the file, or in a part, is the last element.
+[[nodiscard]] std::vector<Result<chain::Proof>> ReadParts(const std::string& path);
 
 /// "40 blocks, signed by nodes 1, 4 and 5 of 5 members, 2026-11-23 02:04:56.000000 UTC"
 [[nodiscard]] std::string HeadText(const chain::Proven& proven);

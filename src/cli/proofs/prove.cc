@@ -1,6 +1,7 @@
 #include "cli/proofs/prove.h"
 
 #include <algorithm>
+#include <charconv>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -20,12 +21,14 @@
 #include "base/text/text.h"
 #include "cli/proofs/proof_file.h"
 #include "cli/proofs/statement_text.h"
+#include "cli/proofs/verdict_text.h"
 #include "cli/render/render.h"
 #include "cli/verb.h"
 #include "client/head_memory.h"
 #include "client/link/acquaintance.h"
 #include "config/clients.h"
 #include "config/cluster.h"
+#include "core/chain/audit.h"
 #include "core/chain/demands.h"
 #include "core/chain/head.h"
 #include "core/chain/known_head.h"
@@ -34,6 +37,9 @@
 
 namespace cairn::cli {
 namespace {
+
+/// `--max-age` tolerates a head that is dated this far ahead, or by the maximum age if that is more.
+constexpr std::uint64_t kClockSkewSeconds = 300;
 
 struct ProveWords {
   std::vector<std::string> files;
@@ -48,6 +54,8 @@ struct ProveWords {
   std::optional<std::uint64_t> max_age;  // seconds
   std::optional<std::string> witness;
   std::optional<std::string> author;
+  std::vector<std::string> accepted_changes;
+  std::vector<std::string> accepted_gaps;
 };
 
 /// Returns the digest of the value that the proof shows for the wanted key, or nothing for a delete.
@@ -117,27 +125,33 @@ Status CheckAuthor(const std::string& who, const chain::Proven& proven) {
                                      " has a `key` in the cluster file, pass that key to --author");
 }
 
-Status CheckFileDemands(const ProveWords& words, const ProofFile& file) {
-  if (words.slot && *words.slot != file.proof.slot) {
-    return Status::Integrity("the proof is for slot " + std::to_string(file.proof.slot));
-  }
+Status CheckAge(std::uint64_t max_age, const chain::Proven& proven) {
   const std::uint64_t now = system::WallNow() / kSecond;
-  const std::uint64_t signed_at = file.proven.head.Time();
-  const auto is_too_old = [&](std::uint64_t time) {
-    return words.max_age && time < now && now - time > *words.max_age;
-  };
-  if (Status status = chain::CheckNotRecovered(file.proven); words.max_age && !status.ok()) {
+  const std::uint64_t signed_at = proven.head.Time();
+  const auto is_too_old = [&](std::uint64_t time) { return time < now && now - time > max_age; };
+  if (Status status = chain::CheckNotRecovered(proven); !status.ok()) {
     return status;
   }
   // Retired keys can sign any date.
-  if (file.proven.retired != 0 && is_too_old(file.proven.retired_time / kSecond)) {
-    return Status::Integrity("its keys were retired " + text::TimeText(file.proven.retired_time) +
+  if (proven.retired != 0 && is_too_old(proven.retired_time / kSecond)) {
+    return Status::Integrity("its keys were retired " + text::TimeText(proven.retired_time) +
                              ", which is too long ago; get a new proof");
   }
-  if (is_too_old(signed_at)) {
+  const std::string when = "its head was signed " + text::TimeText(signed_at * kSecond);
+  if (signed_at > now && signed_at - now > std::max(max_age, kClockSkewSeconds)) {
     return Status::Integrity(
-        "its head was signed " + text::TimeText(signed_at * kSecond) + ", which is too long ago; " +
-        (file.proven.request ? "`cairn receipt refresh` gets a newer head" : "get a new proof"));
+        when + ", which is in the future; check the clocks of this machine and of the nodes");
+  }
+  return is_too_old(signed_at)
+             ? Status::Integrity(when + ", which is too long ago; " +
+                                 (proven.request ? "`cairn receipt refresh` gets a newer head"
+                                                 : "get a new proof"))
+             : Status::Ok();
+}
+
+Status CheckFileDemands(const ProveWords& words, const ProofFile& file) {
+  if (words.slot && *words.slot != file.proof.slot) {
+    return Status::Integrity("the proof is for slot " + std::to_string(file.proof.slot));
   }
   if (words.witness) {
     const std::optional<chain::Verifier> witness = chain::ParseVerifier(BareWord(*words.witness));
@@ -191,34 +205,6 @@ Result<std::string> CompareWithMemory(const ProofFile& file, const chain::Truste
   return (known.kinship == chain::Kinship::kUnknown ? "not compared with " : "agrees with ") + head;
 }
 
-std::string VerdictOf(const chain::ProofGroup& group) {
-  const chain::Proven& first = *group.parts.front();
-  std::string text = "holds";
-  if (const Slot slot = std::ranges::max(group.parts, {}, &chain::Proven::abandoned)->abandoned) {
-    text += " only in a history that was abandoned at slot " + std::to_string(slot);
-  } else if (group.IsPartial()) {
-    text += " for a part of its range";
-  }
-  if (first.statement && first.request && first.statement->changes.empty()) {
-    text += ": the request changed no key";
-  } else if (group.IsOfThePast()) {
-    text += ", as of the past revision " + std::to_string(first.statement->question.revision);
-  }
-  if (first.statement && first.statement->question.begin.revision > 1) {
-    text +=
-        ", only from revision " + std::to_string(first.statement->question.begin.revision) + " on";
-  }
-  text += group.parts.size() == 1 ? "" : ", in " + std::to_string(group.parts.size()) + " parts";
-  if (const Revision restored = first.statement ? first.statement->skipped_after : 0) {
-    text += ", but a restore may have lost changes after revision " + std::to_string(restored);
-  }
-  return text;
-}
-
-Slot RetiredAt(const chain::Proven& proven) {
-  return proven.retired != 0 ? proven.retired : proven.superseded;
-}
-
 std::string ProvenText(const ProofFile& file) {
   const chain::Proven& proven = file.proven;
   std::string text;
@@ -241,11 +227,14 @@ std::string ProvenText(const ProofFile& file) {
 
 /// Returns a file's line of output. A field that does not apply is null.
 text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file,
-                      const chain::ProofGroup& group) {
+                      const chain::Demands& demands, const chain::ProofGroup& group,
+                      bool is_first) {
   text::Json json{{"file", path}, {"ok", group.status.ok()}};
   if (!group.status.ok()) {
     json["error"] = CodeName(group.status.code());
-    json["message"] = group.status.message();
+    // The list of overwrites can be long, so only the first part of a group has all of it.
+    const std::string& message = group.status.message();
+    json["message"] = is_first ? message : message.substr(0, message.find('\n'));
     return json;
   }
   const chain::Proven& proven = file->proven;
@@ -273,6 +262,8 @@ text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file,
   json["parts"] = group.parts.size();
   json["abandoned"] = proven.abandoned == 0 ? text::Json() : text::Json(proven.abandoned);
   json["retired"] = RetiredAt(proven) == 0 ? text::Json() : text::Json(RetiredAt(proven));
+  json["after"] = ContinuationJson(proven);
+  json["verdict"] = is_first ? text::Json(VerdictText(demands, group)) : text::Json();
   json["size"] = proven.head.head.size;
   json["signers"] = text::Json::array();
   for (const auto& [node, seconds] : proven.head.signed_at) {
@@ -284,114 +275,208 @@ text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file,
   return json;
 }
 
+/// A proof, or one part of a file with several.
+struct NamedProof {
+  std::string path;
+  Result<ProofFile> file;
+};
+using IndexOfProof = std::map<const chain::Proven*, std::size_t>;
+
+Status CheckGroup(const ProveWords& words, const chain::ProofGroup& group,
+                  const std::vector<NamedProof>& files, const IndexOfProof& index) {
+  Status status = group.status;
+  for (const chain::Proven* part : group.LastProof()) {
+    status = status.ok() && words.max_age ? CheckAge(*words.max_age, *part) : status;
+  }
+  for (const chain::Proven* part : group.parts) {
+    status = status.ok() ? CheckFileDemands(words, files[index.at(part)].file.value()) : status;
+  }
+  status = status.ok() ? chain::CheckDemands(words.demands, group) : status;
+  return status.ok() ? CheckRequest(words, PartWithKey(group, words.key.value_or(""))) : status;
+}
+
 /// Checks the demands, prints one verdict for each group of files, and returns the first error code.
 Code PrintVerdicts(const Streams& streams, const char* command, const ProveWords& words,
-                   const std::vector<Result<ProofFile>>& files) {
+                   const std::vector<NamedProof>& files) {
   std::vector<const chain::Proven*> valid;
-  std::map<const chain::Proven*, std::size_t> index;
-  std::vector<chain::ProofGroup> group_of(files.size());
+  IndexOfProof index;
   for (std::size_t i = 0; i < files.size(); ++i) {
-    group_of[i].status = files[i].status();
-    if (files[i].ok()) {
-      index[valid.emplace_back(&files[i]->proven)] = i;
+    if (files[i].file.ok()) {
+      index[valid.emplace_back(&files[i].file->proven)] = i;
     }
   }
-  for (chain::ProofGroup& group : chain::GroupParts(valid)) {
-    Status& status = group.status;
+  std::vector<chain::ProofGroup> groups = chain::GroupParts(valid);
+  std::vector<const chain::ProofGroup*> group_of(files.size());
+  for (chain::ProofGroup& group : groups) {
+    group.status = CheckGroup(words, group, files, index);
     for (const chain::Proven* part : group.parts) {
-      status = status.ok() ? CheckFileDemands(words, files[index[part]].value()) : status;
-    }
-    status = status.ok() ? chain::CheckDemands(words.demands, group) : status;
-    status = status.ok() ? CheckRequest(words, PartWithKey(group, words.key.value_or(""))) : status;
-    for (const chain::Proven* part : group.parts) {
-      group_of[index[part]] = group;
+      group_of[index[part]] = &group;
     }
   }
   Code code = Code::kOk;
   for (std::size_t i = 0; i < files.size(); ++i) {
-    const chain::ProofGroup& group = group_of[i];
+    const auto& [given_path, file] = files[i];
+    const chain::ProofGroup failed{{}, file.status()};
+    const chain::ProofGroup& group = file.ok() ? *group_of[i] : failed;
     const bool is_first = group.parts.empty() || index[group.parts.front()] == i;
     code = code == Code::kOk ? group.status.code() : code;
-    const std::string path = system::ShownPath(words.files[i], words.files[i]);
+    const std::string path = system::ShownPath(given_path, given_path);
     if (words.json) {
-      *streams.out << text::Dump(ProvenJson(path, files[i], group)) << "\n";
+      *streams.out << text::Dump(ProvenJson(path, file, words.demands, group, is_first)) << "\n";
     } else if (is_first && !group.status.ok()) {
       *streams.err << "cairn prove " << command << ": " << text::Printable(path) << ": "
                    << text::EscapeInvisible(group.status.message()) << "\n";
     } else if (is_first) {
-      *streams.out << text::Printable(words.files[i]) << " " << VerdictOf(group) << "\n";
+      *streams.out << text::Printable(path) << " " << VerdictText(words.demands, group) << "\n"
+                   << ContinuationText(*group.parts.back());
       for (const chain::Proven* part : group.parts) {
-        const std::string title = "  part     " + text::Printable(words.files[index[part]]) + "\n";
-        *streams.out << (group.parts.size() > 1 ? title : "")
-                     << text::EscapeInvisible(ProvenText(files[index[part]].value()));
+        const NamedProof& named = files[index[part]];
+        *streams.out << (group.parts.size() > 1 ? "  part     " + text::Printable(named.path) + "\n"
+                                                : "")
+                     << text::EscapeInvisible(ProvenText(named.file.value()));
       }
     }
   }
   return code;
 }
 
-Result<ProofFile> Judge(const ProveWords& words, const chain::Trusted& trusted,
-                        const std::vector<chain::Proven>& known_heads, const std::string& path) {
-  Result<ProofFile> file = OpenProof(path, trusted);
-  if (!file.ok()) {
+/// Checks single proofs against all that the user trusts.
+struct Judge {
+  const ProveWords* words;
+  chain::Trusted trusted;
+  std::optional<chain::Audit> audit = {};
+  std::optional<chain::Proven> remembered = {};
+  std::optional<chain::Proven> known = {};  // of --head
+
+  Result<ProofFile> Check(chain::Proof proof) {
+    Result<chain::Proven> proven = audit ? audit->Check(proof) : chain::CheckProof(proof, trusted);
+    if (!proven.ok()) {
+      return proven.status();
+    }
+    ProofFile file{std::move(proof), std::move(proven).value()};
+    Status status =
+        remembered ? CheckAgainstKnownHead(*remembered, file.proof, &file.proven) : Status::Ok();
+    // The line `history` reports on the remembered head, and in an audit the kept file decides on the keys.
+    file.proven.is_older = file.proven.is_untied = false;
+    file.proven.is_unconfirmed = file.proven.is_unconfirmed && !audit;
+    status =
+        status.ok() && known ? CheckAgainstKnownHead(*known, file.proof, &file.proven) : status;
+    // This also saves the evidence of a fork.
+    Result<std::string> memory = CompareWithMemory(file, trusted);
+    if (!memory.ok() || !status.ok()) {
+      return memory.ok() ? status : memory.status();
+    }
+    file.memory = std::move(memory).value();
+    file.author = words->author.value_or("");
+    // All files stay in memory until their parts are joined, and these two can take megabytes each.
+    file.proof.legs = std::vector<chain::ProofLeg>();
+    file.proven.lists = std::vector<chain::ProvenList>();
     return file;
   }
-  ProofFile judged = std::move(file).value();
-  Status status;
-  for (const chain::Proven& known : known_heads) {
-    status = status.ok() ? CheckAgainstKnownHead(known, judged.proof, &judged.proven) : status;
+
+  std::vector<NamedProof> CheckFiles() {
+    std::vector<NamedProof> files;
+    // In an audit, a proof needs the one that it continues, so the smallest heads come first.
+    std::multimap<std::pair<Slot, Slot>, std::pair<std::size_t, chain::Proof>> waiting;
+    for (const std::string& path : words->files) {
+      for (Result<chain::Proof>& part : ReadParts(path)) {
+        const Result<chain::SignedHead> unchecked =
+            part.ok() ? chain::OpenHead(part->head, trusted.cluster_key, {}) : part.status();
+        if (audit && unchecked.ok()) {
+          const std::pair order(unchecked->head.size, part->after.size);
+          waiting.emplace(order, std::pair(files.size(), std::move(part).value()));
+          files.push_back({path, ProofFile{}});
+        } else {
+          files.push_back({path, part.ok() ? Check(std::move(part).value()) : part.status()});
+        }
+      }
+    }
+    for (auto& [order, part] : waiting) {
+      files[part.first].file = Check(std::move(part.second));
+    }
+    return files;
   }
-  // This also saves the evidence of a fork.
-  Result<std::string> memory = CompareWithMemory(judged, trusted);
-  if (!memory.ok() || !status.ok()) {
-    return memory.ok() ? status : memory.status();
-  }
-  judged.memory = std::move(memory).value();
-  judged.author = words.author.value_or("");
-  // All files stay in memory until their parts are joined, and these two can take megabytes each.
-  judged.proof.legs.clear();
-  judged.proven.lists.clear();
-  return judged;
+};
+
+/// Splits a word into a revision and the text after the separator.
+std::optional<std::pair<Revision, std::string>> SplitRevision(const std::string& word,
+                                                              char separator) {
+  Revision revision = 0;
+  const char* const end = word.data() + word.size();
+  const auto [at, error] = std::from_chars(word.data(), end, revision);
+  return error == std::errc() && at != end && *at == separator
+             ? std::optional(std::pair(revision, std::string(at + 1, end)))
+             : std::nullopt;
 }
 
-int Verify(const ProveWords& words, const Streams& streams) {
-  const Result<chain::Trusted> trusted = TrustedOf(words.trust);
+Status ParseExceptions(ProveWords* words) {
+  for (const std::string& word : words->accepted_changes) {
+    const auto change = SplitRevision(word, ':');
+    if (!change) {
+      return Status::Usage("--accept-change takes REVISION:KEY, such as 4:log/2, not " +
+                           text::QuoteUnlessSecret(word, 80));
+    }
+    words->demands.accepted_changes.insert(*change);
+  }
+  for (const std::string& word : words->accepted_gaps) {
+    const auto first = SplitRevision(word + "-", '-');
+    const auto last = first ? SplitRevision(first->second, '-') : std::nullopt;
+    if (!last || !last->second.empty()) {
+      return Status::Usage("--accept-gap takes two revisions, such as 7-12, not " +
+                           text::QuoteUnlessSecret(word, 80));
+    }
+    words->demands.accepted_gaps.emplace_back(first->first, last->first);
+  }
+  return Status::Ok();
+}
+
+int Verify(const ProveWords& given, const Streams& streams) {
+  ProveWords words = given;
+  const Status parsed = ParseExceptions(&words);
+  const Result<chain::Trusted> trusted = parsed.ok() ? TrustedOf(words.trust) : parsed;
   if (!trusted.ok()) {
     return Refuse(streams, words.json, "prove verify", trusted.status());
   }
-  std::vector<chain::Proven> known_heads;
+  Judge judge{&words, trusted.value()};
+  if (trusted->kept != nullptr) {
+    judge.audit.emplace(trusted.value());
+  }
   if (!words.head_file.empty()) {
-    const Result<ProofFile> head = OpenProof(words.head_file, trusted.value());
+    const Result<chain::Proof> last = std::move(ReadParts(words.head_file).back());
+    Result<chain::Proven> head =
+        last.ok() ? chain::CheckProof(last.value(), trusted.value()) : last.status();
     if (!head.ok()) {
       return Refuse(
           streams, words.json, "prove verify",
           {head.status().code(), "--head " + words.head_file + ": " + head.status().message()});
     }
-    known_heads.push_back(head->proven);
+    judge.known = std::move(head).value();
   }
   // CompareWithMemory reports a remembered head that can't be read.
   const auto remembered =
       client::HeadMemory(client::StateDirectory("heads")).Recall(trusted->cluster_key);
   if (remembered.ok() && remembered.value()) {
-    known_heads.push_back(remembered.value()->proven);
+    judge.remembered = remembered.value()->proven;
   }
-  std::vector<Result<ProofFile>> files;
-  files.reserve(words.files.size());
-  for (const std::string& path : words.files) {
-    files.push_back(Judge(words, trusted.value(), known_heads, path));
-  }
-  return Written(streams, PrintVerdicts(streams, "verify", words, files));
+  return Written(streams, PrintVerdicts(streams, "verify", words, judge.CheckFiles()));
 }
 
 /// Checks the file against the keys in it, so these are what is left for the user to compare.
 int Show(const ProveWords& words, const Streams& streams) {
   const std::string& path = words.files.front();
-  const Result<chain::Proof> proof = ReadProof(path);
-  const chain::Trusted claimed = proof.ok() ? chain::ClaimedBy(proof.value()) : chain::Trusted{};
-  const Result<ProofFile> file =
-      proof.ok() ? OpenProof(path, claimed) : Result<ProofFile>(proof.status());
-  const Code code = PrintVerdicts(streams, "show", words, {file});
-  if (file.ok() && !words.json) {
+  chain::Trusted claimed;
+  std::vector<NamedProof> files;
+  for (Result<chain::Proof>& part : ReadParts(path)) {
+    chain::Trusted own = part.ok() ? chain::ClaimedBy(part.value()) : chain::Trusted{};
+    own.cluster_key = claimed.cluster_key = files.empty() ? own.cluster_key : claimed.cluster_key;
+    Result<chain::Proven> proven = part.ok() ? chain::CheckProof(part.value(), own) : part.status();
+    files.push_back(
+        {path, proven.ok() ? Result<ProofFile>({std::move(part).value(), std::move(proven).value()})
+                           : proven.status()});
+    claimed.recoveries.merge(own.recoveries);
+  }
+  const Code code = PrintVerdicts(streams, "show", words, files);
+  if (code == Code::kOk && !words.json) {
     *streams.out << "  if this is the key of your cluster:\n  " << claimed.cluster_key << "\n";
     for (const auto& [slot, hash] : claimed.recoveries) {
       *streams.out << "  and if `cairn restore` or `cairn recover` made the keys in this block:\n  "
@@ -399,6 +484,17 @@ int Show(const ProveWords& words, const Streams& streams) {
     }
   }
   return Written(streams, code);
+}
+
+void AddExceptions(CLI::App* verb, ProveWords* words) {
+  verb->add_option("--accept-change", words->accepted_changes, "accept this overwrite or delete")
+      ->needs("--append-only")
+      ->type_name("REVISION:KEY")
+      ->allow_extra_args(false);
+  verb->add_option("--accept-gap", words->accepted_gaps,
+                   "accept that no proof shows these revisions")
+      ->type_name("FIRST-LAST")
+      ->allow_extra_args(false);
 }
 
 void AddDemands(CLI::App* verb, ProveWords* words) {
@@ -456,7 +552,7 @@ void AddProve(CLI::App* app, int* exit_code, const Streams& streams) {
   const auto add = [&](const char* name, const char* what,
                        int (*run)(const ProveWords&, const Streams&)) {
     CLI::App* verb = prove->add_subcommand(name, what);
-    verb->add_flag("--json", words->json, "print one JSON object for each file");
+    verb->add_flag("--json", words->json, "print one JSON object for each file or part");
     verb->callback([=] { *exit_code = run(*words, streams); });
     return verb;
   };
@@ -464,7 +560,9 @@ void AddProve(CLI::App* app, int* exit_code, const Streams& streams) {
       "verify", "Check proof files against the cluster's key; exit code 6 if one is wrong", Verify);
   verify->add_option("FILE", words->files, "the proof files")->required();
   AddTrust(verify, &words->trust);
+  AddAfter(verify, &words->trust);
   AddDemands(verify, words.get());
+  AddExceptions(verify, words.get());
   add("show", "Print the content of a proof file, and its cluster key", Show)
       ->add_option("FILE", words->files, "the proof file")
       ->required()

@@ -24,6 +24,10 @@ Cursor StartOf(const Proven* part) {
   return part->statement->is_entries() ? Cursor(question.from, {}) : Cursor({}, question.begin);
 }
 
+bool IsAuditOfChanges(const Proven* part) {
+  return part->continued && part->statement->is_changes();
+}
+
 std::string WholeKey(std::string_view key) { return text::Quote(key, key.size()); }
 
 Status MissingPart(const Cursor& at) {
@@ -39,15 +43,41 @@ Status KeysRetired(Slot slot) {
                                        "; get a new proof");
 }
 
+Status DifferentRevisions(Revision one, Revision other) {
+  return Status::Integrity("the parts are of different revisions, " + std::to_string(one) +
+                           " and " + std::to_string(other));
+}
+
+/// Two proofs may both extend the kept head and still exclude each other, so each must extend the last.
+Status CheckJoint(const Proven& before, const Proven& part) {
+  const Revision revision = before.statement->question.revision;
+  if (NextOf(&before) != Cursor() && revision != part.statement->question.revision) {
+    return DifferentRevisions(revision, part.statement->question.revision);
+  }
+  const Head& head = before.head.head;
+  const std::optional<Hash> root = part.RootAt(head.size);
+  return !part.continued || (root ? root == head.root : part.after.size == head.size)
+             ? Status::Ok()
+             : Status::Integrity("a part was not made after the part before it, whose head has " +
+                                 std::to_string(head.size) + " blocks");
+}
+
 Status CheckSequence(const Parts& parts) {
   Cursor expected = StartOf(parts.front());
   expected.second.offset = 0;
   for (std::size_t i = 0; i < parts.size(); expected = NextOf(parts[i++])) {
+    if (i > 0 && expected == Cursor() && IsAuditOfChanges(parts[i])) {
+      expected.second.revision = std::max(parts[i - 1]->statement->question.revision + 1,
+                                          StartOf(parts[i]).second.revision);
+    }
     if (StartOf(parts[i]) < expected || (i > 0 && expected == Cursor())) {
       return Status::Integrity("the parts overlap, or one is given twice");
     }
     if (StartOf(parts[i]) != expected) {
       break;
+    }
+    if (Status joint = i == 0 ? Status::Ok() : CheckJoint(*parts[i - 1], *parts[i]); !joint.ok()) {
+      return joint;
     }
   }
   return expected == Cursor() ? Status::Ok() : MissingPart(expected);
@@ -55,6 +85,10 @@ Status CheckSequence(const Parts& parts) {
 
 /// Adds the groups of proofs whose ranges end at the same key. They are sorted by their start.
 void GroupFamily(const Parts& family, std::vector<ProofGroup>* groups) {
+  if (family.size() > 1 && IsAuditOfChanges(family.front())) {
+    groups->push_back({family, CheckSequence(family)});
+    return;
+  }
   std::set<Cursor> announced;
   std::map<Revision, Parts> revisions;
   ProofGroup all;
@@ -79,19 +113,22 @@ void GroupFamily(const Parts& family, std::vector<ProofGroup>* groups) {
   }
   all.status = revisions.size() == 1
                    ? CheckSequence(all.parts)
-                   : Status::Integrity("the parts are of different revisions, " +
-                                       std::to_string(revisions.begin()->first) + " and " +
-                                       std::to_string(revisions.rbegin()->first));
+                   : DifferentRevisions(revisions.begin()->first, revisions.rbegin()->first);
   groups->push_back(std::move(all));
 }
 
 Status CheckNewest(const ProofGroup& group) {
-  for (const Proven* part : group.parts) {
+  for (const Proven* part : group.LastProof()) {
     if (const Status status = CheckNotRecovered(*part); !status.ok() || part->retired != 0) {
       return status.ok() ? KeysRetired(part->retired) : status;
     }
+    if (part->is_unconfirmed) {
+      return Status::Integrity(
+          "no majority of the known head's keys confirms its keys: it may be forged with retired "
+          "keys; get a new proof with --after");
+    }
   }
-  const Statement& first = *group.parts.front()->statement;
+  const Statement& first = *group.LastProof().front()->statement;
   return group.IsOfThePast()
              ? Status::Integrity("the proof is for revision " +
                                  std::to_string(first.question.revision) +
@@ -108,26 +145,40 @@ bool CoversPrefix(const ProofGroup& group, const std::string& prefix) {
          (last.is_entries() || !group.IsPartial());
 }
 
-Status CheckAppendOnly(const Parts& parts) {
-  if (Status whole = CheckSequence(parts); !whole.ok()) {
+bool IsAccepted(const Demands& demands, const RevisionGap& gap) {
+  return std::ranges::any_of(demands.accepted_gaps, [&gap](const RevisionGap& accepted) {
+    return accepted.first <= gap.first && gap.second <= accepted.second;
+  });
+}
+
+std::string AdviceOn(const RevisionGap& gap) {
+  return "; add their proof, or if they are pruned, --accept-gap " + std::to_string(gap.first) +
+         "-" + std::to_string(gap.second);
+}
+
+Status CheckAppendOnly(const Demands& demands, const ProofGroup& group) {
+  if (Status whole = CheckSequence(group.parts); !whole.ok()) {
     return whole;
   }
-  if (const Revision first = StartOf(parts.front()).second.revision; first != 1) {
+  const Revision first = StartOf(group.parts.front()).second.revision;
+  if (first != 1 && !IsAccepted(demands, {1, first - 1})) {
     return Status::Integrity("the proof begins at revision " + std::to_string(first) +
-                             ", so it does not show earlier changes");
+                             ", so it does not show earlier changes" + AdviceOn({1, first - 1}));
   }
-  std::set<std::string_view> written;
-  for (const Proven* part : parts) {
-    for (const StatedEvent& event : part->statement->events) {
-      if (event.is_delete || !written.insert(event.key).second) {
-        return Status::Integrity("the key " + WholeKey(event.key) + " was " +
-                                 (event.is_delete ? "deleted" : "overwritten") + " at revision " +
-                                 std::to_string(event.revision));
-      }
+  std::string findings;
+  for (const StatedEvent* event : group.Rewrites()) {
+    if (!demands.accepted_changes.contains({event->revision, event->key})) {
+      findings += "the key " + WholeKey(event->key) + " was " +
+                  (event->is_delete ? "deleted" : "overwritten") + " at revision " +
+                  std::to_string(event->revision) + "\n";
     }
   }
-  // Restoring an old backup removes records without a delete. The first part reports it for the whole span.
-  const Revision restored = parts.front()->statement->skipped_after;
+  if (!findings.empty()) {
+    return Status::Integrity(findings +
+                             "to accept a known change, add --accept-change REVISION:KEY");
+  }
+  // Restoring an old backup removes records without a delete.
+  const Revision restored = group.SkippedAfter();
   return restored == 0 ? Status::Ok()
                        : Status::Integrity(
                              "the proof lists no overwrite or delete, but a restore may have lost "
@@ -137,8 +188,52 @@ Status CheckAppendOnly(const Parts& parts) {
 
 }  // namespace
 
+std::span<const Proven* const> ProofGroup::LastProof() const {
+  std::size_t first = parts.size() - 1;
+  while (first > 0 && NextOf(parts[first - 1]) != Cursor()) {
+    --first;
+  }
+  return std::span(parts).subspan(first);
+}
+
+std::vector<RevisionGap> ProofGroup::Gaps() const {
+  std::vector<RevisionGap> gaps;
+  if (!HasRange(parts.front()) || !IsAuditOfChanges(parts.front())) {
+    return gaps;
+  }
+  Revision expected = parts.front()->continued->next_revision;
+  for (const Proven* part : parts) {
+    const Question& span = part->statement->question;
+    if (expected != 0 && span.begin.revision > expected) {
+      gaps.emplace_back(expected, span.begin.revision - 1);
+    }
+    expected = NextOf(part) == Cursor() ? span.revision + 1 : 0;
+  }
+  return gaps;
+}
+
+std::vector<const StatedEvent*> ProofGroup::Rewrites() const {
+  std::set<std::string_view> seen;
+  std::vector<const StatedEvent*> rewrites;
+  for (const Proven* part : parts) {
+    for (const StatedEvent& event : part->statement->events) {
+      if (!seen.insert(event.key).second || event.is_delete) {
+        rewrites.push_back(&event);
+      }
+    }
+  }
+  return rewrites;
+}
+
+Revision ProofGroup::SkippedAfter() const {
+  const auto found = std::ranges::find_if(parts, [](const Proven* part) {
+    return HasRange(part) && part->statement->skipped_after != 0;
+  });
+  return found == parts.end() ? 0 : (*found)->statement->skipped_after;
+}
+
 bool ProofGroup::IsOfThePast() const {
-  return std::ranges::all_of(parts, [](const Proven* part) {
+  return std::ranges::all_of(LastProof(), [](const Proven* part) {
     return HasRange(part) && part->statement->question.revision != part->statement->revision;
   });
 }
@@ -158,7 +253,13 @@ std::vector<ProofGroup> GroupParts(const Parts& proofs) {
     }
   }
   for (auto& [range, family] : families) {
-    std::ranges::stable_sort(family, {}, StartOf);
+    // In an audit, a span without revisions begins where the next one does.
+    std::ranges::stable_sort(family, {}, [](const Proven* part) {
+      return std::pair(StartOf(part),
+                       part->continued
+                           ? std::pair(part->statement->question.revision, part->head.head.size)
+                           : std::pair<Revision, std::uint64_t>());
+    });
     GroupFamily(family, &groups);
   }
   return groups;
@@ -203,7 +304,13 @@ Status CheckDemands(const Demands& demands, const ProofGroup& group) {
                         : found;
     }
   }
-  return demands.append_only ? CheckAppendOnly(group.parts) : Status::Ok();
+  for (const RevisionGap& gap : group.Gaps()) {
+    if (!IsAccepted(demands, gap)) {
+      return Status::Integrity("no proof shows the revisions " + std::to_string(gap.first) +
+                               " to " + std::to_string(gap.second) + AdviceOn(gap));
+    }
+  }
+  return demands.append_only ? CheckAppendOnly(demands, group) : Status::Ok();
 }
 
 }  // namespace cairn::chain

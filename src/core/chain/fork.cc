@@ -37,10 +37,11 @@ Kinship Compare(const Proven& older, const Proven& newer) {
   if (before.size == after.size) {
     return before.root == after.root ? Kinship::kSame : Kinship::kForked;
   }
-  if (newer.older.size != before.size) {
+  const std::optional<Hash> root = newer.RootAt(before.size);
+  if (!root) {
     return Kinship::kUnknown;
   }
-  return newer.older.root == before.root ? Kinship::kContinues : Kinship::kForked;
+  return root == before.root ? Kinship::kContinues : Kinship::kForked;
 }
 
 std::vector<NodeId> SignersOfBoth(const Proven& one, const Proven& other) {

@@ -23,9 +23,12 @@ const ProvenList* FindRestore(const Proven& one, const Proven& other) {
   return found == one.lists.end() ? nullptr : &*found;
 }
 
+enum class Confirmation : std::uint8_t { kNone, kByEarlierList, kByMajority };
+
 /// `keys` is the last list below the slot `end`. This counts signatures and does not compare lists, because
 /// a genuine proof for a client below cluster version 4 leaves out later lists too.
-bool IsConfirmedBy(const Signers& keys, Slot end, const Proof& proof, const Proven& proven) {
+Confirmation ConfirmationBy(const Signers& keys, Slot end, const Proof& proof,
+                            const Proven& proven) {
   const auto later = std::ranges::lower_bound(proven.lists, end, {}, &ProvenList::slot);
   const bool is_last_leg = later == proven.lists.end() || later->leg + 1 == proof.legs.size();
   const auto is_majority = [&](const Signers& counted, const Signers& all) {
@@ -34,16 +37,43 @@ bool IsConfirmedBy(const Signers& keys, Slot end, const Proof& proof, const Prov
     return head.ok() && CheckQuorum(head.value(), all).ok();
   };
   if (later != proven.lists.end()) {
-    // One leg can pass several lists, so an earlier list may confirm it, but not with retired keys.
+    // A genuine leg can pass several lists, so that only an earlier list confirms it. A forgery by
+    // members who were once a majority looks the same.
     const Signers& earlier = proven.lists[later->confirmed_by].signers;
-    return is_majority(keys, keys) || is_majority(CommonKeys(earlier, keys), earlier);
+    return is_majority(keys, keys)                           ? Confirmation::kByMajority
+           : is_majority(CommonKeys(earlier, keys), earlier) ? Confirmation::kByEarlierList
+                                                             : Confirmation::kNone;
   }
   // Anybody can copy the signatures of a true head, so those of the statement must be current too.
   Signers current = CommonKeys(proven.signers, keys);
   std::erase_if(current, [&proof](const auto& signer) {
     return proof.statement && !proof.statement->signatures.contains(signer.first);
   });
-  return is_majority(keys, keys) && (!proof.statement || current.size() >= QuorumOf(keys.size()));
+  return is_majority(keys, keys) && (!proof.statement || current.size() >= QuorumOf(keys.size()))
+             ? Confirmation::kByMajority
+             : Confirmation::kNone;
+}
+
+/// Records the first change of keys after the proof's head. `next` is a list of the known head.
+Status NoteRetirement(const Proven& known, std::vector<ProvenList>::const_iterator next,
+                      bool has_restore, Proven* proven) {
+  const auto change = std::find_if(next, known.lists.end(), [&](const ProvenList& list) {
+    return list.slot >= proven->head.head.size &&
+           CommonKeys(list.signers, proven->signers).size() <
+               std::max(list.signers.size(), proven->signers.size());
+  });
+  if (change == known.lists.end()) {
+    return Status::Ok();
+  }
+  if (proven->retired == 0 || change->slot < proven->retired) {
+    proven->retired = change->slot;
+    proven->retired_time = change->time;
+  }
+  // The times of one history's blocks never decrease (R11), whatever the clocks show.
+  return has_restore || proven->block.time <= change->time
+             ? Status::Ok()
+             : Status::Integrity("its block is dated after its keys were retired at slot " +
+                                 std::to_string(change->slot) + ": it is forged with retired keys");
 }
 
 }  // namespace
@@ -52,9 +82,10 @@ Status CheckAgainstKnownHead(const Proven& known, const Proof& proof, Proven* pr
   const Slot size = proven->head.head.size;
   const Slot known_size = known.head.head.size;
   const ProvenList* const restore = FindRestore(known, *proven);
-  if (restore == nullptr && FindRestore(*proven, known) == nullptr &&
-      (known_size <= size ? Compare(known, *proven) : Compare(*proven, known)) ==
-          Kinship::kForked) {
+  const Kinship kinship = known_size <= size ? Compare(known, *proven) : Compare(*proven, known);
+  proven->is_older = size < known_size;
+  proven->is_untied = kinship == Kinship::kUnknown || kinship == Kinship::kForked;
+  if (restore == nullptr && FindRestore(*proven, known) == nullptr && kinship == Kinship::kForked) {
     return Status::Integrity("its history excludes the head of " + text::CountText(known_size) +
                              " blocks that you know: somebody rewrote the history");
   }
@@ -80,21 +111,16 @@ Status CheckAgainstKnownHead(const Proven& known, const Proof& proof, Proven* pr
       std::ranges::lower_bound(known.lists, std::min(end, size), {}, &ProvenList::slot);
   const ProvenList& current = *std::prev(next);  // Both begin with the list of the cluster key.
   const bool has_gap = next != known.lists.end() && next->previous != current.slot;
-  if (has_invented_list || (!has_gap && !IsConfirmedBy(current.signers, end, proof, *proven))) {
+  const Confirmation confirmation =
+      has_gap ? Confirmation::kByMajority : ConfirmationBy(current.signers, end, proof, *proven);
+  if (has_invented_list || confirmation == Confirmation::kNone) {
     return Status::Integrity("the head that you know shows that the keys were replaced at slot " +
                              std::to_string(current.slot) +
                              ", and no majority of the new keys confirms this proof: it may be "
                              "forged with retired keys");
   }
-  const auto change = std::find_if(next, known.lists.end(), [&](const ProvenList& list) {
-    return list.slot >= size && CommonKeys(list.signers, proven->signers).size() <
-                                    std::max(list.signers.size(), proven->signers.size());
-  });
-  if (change != known.lists.end() && (proven->retired == 0 || change->slot < proven->retired)) {
-    proven->retired = change->slot;
-    proven->retired_time = change->time;
-  }
-  return Status::Ok();
+  proven->is_unconfirmed = proven->is_unconfirmed || confirmation == Confirmation::kByEarlierList;
+  return NoteRetirement(known, next, restore != nullptr, proven);
 }
 
 }  // namespace cairn::chain

@@ -19,6 +19,7 @@ constexpr std::string_view kExtra = "extra ";
 constexpr std::string_view kIndex = "index ";
 constexpr std::string_view kMagic = "cairnprf";
 constexpr std::uint8_t kProofVersion = 1;
+constexpr std::uint8_t kAfterVersion = 2;
 constexpr std::uint8_t kReceipt = 1;
 constexpr std::uint8_t kHead = 3;
 constexpr std::uint8_t kReceiptWithOutcome = 4;
@@ -39,6 +40,12 @@ MerklePath TakePath(Reader& r) {
   }
   return path;
 }
+
+void Put(const OlderRoot& older, Writer& w) {
+  Put(older.path, w.U64(older.size).Digest(older.root));
+}
+
+OlderRoot TakeOlderRoot(Reader& r) { return {r.U64(), r.Digest(), TakePath(r)}; }
 
 void Put(const RequestProof& request, Writer& w) {
   w.U32(request.index).U8(request.shown ? 1 : 0).String(request.record);
@@ -125,7 +132,10 @@ std::uint8_t KindOf(const Proof& proof) {
 
 std::string EncodeBody(const Proof& proof) {
   Writer w;
-  w.Raw(kMagic).U8(kProofVersion).U8(KindOf(proof));
+  w.Raw(kMagic).U8(proof.after.size == 0 ? kProofVersion : kAfterVersion).U8(KindOf(proof));
+  if (proof.after.size != 0) {
+    Put(proof.after, w);
+  }
   w.U32(static_cast<std::uint32_t>(proof.legs.size()));
   for (const ProofLeg& leg : proof.legs) {
     Put(leg, w);
@@ -134,8 +144,7 @@ std::string EncodeBody(const Proof& proof) {
   if (proof.request) {
     Put(*proof.request, w);
   } else if (!proof.statement) {
-    w.U64(proof.older.size).Digest(proof.older.root);
-    Put(proof.older.path, w);
+    Put(proof.older, w);
   }
   if (proof.statement) {
     Put(*proof.statement, !proof.request, w);
@@ -150,15 +159,16 @@ Status DecodeBody(std::string_view bytes, Proof* proof) {
   }
   const std::uint8_t version = r.U8();
   const std::uint8_t kind = r.U8();
-  if (version != kProofVersion || (kind != kReceipt && (kind < kHead || kind > kEntries))) {
+  if ((version != kProofVersion && version != kAfterVersion) ||
+      (kind != kReceipt && (kind < kHead || kind > kEntries))) {
     return Status::Integrity("the proof has version " + std::to_string(version) + " and kind " +
                              std::to_string(kind) +
                              ", which this program does not know: use a newer one");
   }
-  bool wrong = false;
+  proof->after = version == kAfterVersion ? TakeOlderRoot(r) : OlderRoot{};
   std::size_t steps_left = kMaxProofLegs;
   const std::uint32_t legs = r.U32();
-  wrong = legs > kMaxProofLegs;
+  bool wrong = legs > kMaxProofLegs || (version == kAfterVersion && proof->after.size == 0);
   for (std::uint32_t i = 0; i < legs && r.ok() && !wrong; ++i) {
     proof->legs.push_back(TakeLeg(r, &steps_left, &wrong));
   }
@@ -166,9 +176,7 @@ Status DecodeBody(std::string_view bytes, Proof* proof) {
   if (kind == kReceipt || kind == kReceiptWithOutcome) {
     proof->request = TakeRequest(r, &wrong);
   } else if (kind == kHead) {
-    proof->older.size = r.U64();
-    proof->older.root = r.Digest();
-    proof->older.path = TakePath(r);
+    proof->older = TakeOlderRoot(r);
   }
   if (kind > kHead) {
     proof->statement = TakeStatement(r, kind == kEntries, &wrong);
@@ -250,6 +258,17 @@ Result<Proof> ParseProof(std::string_view file) {
     status = ParseSignatures(file, gap + 2).status();
   }
   return status.ok() ? Result<Proof>(std::move(proof)) : status;
+}
+
+std::vector<std::string_view> SplitProofs(std::string_view file) {
+  const std::string start = "\n" + std::string(kFirstLine);
+  std::vector<std::string_view> parts;
+  for (std::size_t end = 0; (end = file.find(start)) != std::string_view::npos;) {
+    parts.push_back(file.substr(0, end + 1));
+    file.remove_prefix(end + 1);
+  }
+  parts.push_back(file);
+  return parts;
 }
 
 }  // namespace cairn::chain

@@ -12,11 +12,14 @@
 //
 // The body shows what only cairn's verifiers check: the request, and who had to sign.
 //
-//   body     "cairnprf" | u8 version=1 | u8 kind | u32 count, legs | header of the block (100 bytes) |
+//   body     "cairnprf" | u8 version, 1 or 2 | u8 kind | in version 2: after | u32 count, legs |
+//            header of the block (100 bytes) |
 //            kind 1, a receipt: request
 //            kind 3, a head: u64 size of an older history, 0: none | its root | path from it to the head
 //            kind 4, a receipt with its outcome: request | stated
 //            kind 5, entries, with the head's last block: stated | u8 shown | u32 count, values if shown
+//   after    u64 size of the head that the auditor has kept, not 0 | its root | path from it to the head;
+//            the root is zeros and the path empty if the node can't show them
 //   stated   u32 length, statement (core/chain/statement.h) | u8 count, each: u32 node, ascending | signature
 //   leg      u32 length, head; empty: the one at the end of the file | path from the leg before |
 //            u32 count, steps
@@ -26,6 +29,9 @@
 //
 // A step is a block with a kIdentify request (base/common/signers.h). `shown` is 0 if the record has the
 // digest of its value in the place of the value (core/chain/merkle.h). core/chain/proof_check.h has the rules.
+//
+// Only a client that names a kept head gets version 2 (core/chain/audit.h). It stores the parts of a long
+// proof in one file, one after the other.
 
 #include <cstdint>
 #include <optional>
@@ -42,6 +48,8 @@ namespace cairn::chain {
 
 /// Bytes of a proof file: room for the largest value and a thousand changes of keys.
 inline constexpr std::size_t kMaxProofBytes = std::size_t{8} << 20;
+/// Bytes of a file with several parts.
+inline constexpr std::size_t kMaxAuditBytes = std::size_t{256} << 20;
 /// Legs, and steps in all of them. Only a chain that older releases wrote needs more than a thousand
 /// (core/chain/recovery.h).
 inline constexpr std::size_t kMaxProofLegs = 20'000;
@@ -89,6 +97,7 @@ struct Proof {
   MerklePath path;
   std::string head;
   std::optional<SignedStatement> statement = {};  ///< The request's outcome, or else entries.
+  OlderRoot after = {};
 
   friend bool operator==(const Proof&, const Proof&) = default;
 };
@@ -97,5 +106,7 @@ struct Proof {
 /// Integrity with a sentence if the bytes are not what FormatProof returns for some proof, or over a
 /// limit. Nothing in a proof is true before CheckProof says so.
 [[nodiscard]] Result<Proof> ParseProof(std::string_view file);
+/// Cuts a file before the first line of each further proof. Returns at least one part.
+[[nodiscard]] std::vector<std::string_view> SplitProofs(std::string_view file);
 
 }  // namespace cairn::chain

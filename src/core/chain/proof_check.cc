@@ -255,6 +255,14 @@ Result<Proven> WithStatement(const Proof& proof, Proven proven) {
 
 }  // namespace
 
+std::optional<Hash> Proven::RootAt(std::uint64_t size) const {
+  if (size == head.head.size) {
+    return head.head.root;
+  }
+  const OlderRoot& shown = size == older.size ? older : after;
+  return size == shown.size && !shown.root.IsZero() ? std::optional(shown.root) : std::nullopt;
+}
+
 bool Proven::Lacks(Slot list_slot, const Hash& list_hash) const {
   const auto next = std::ranges::lower_bound(lists, list_slot, {}, &ProvenList::slot);
   return list_slot < head.head.size &&
@@ -349,10 +357,14 @@ Result<Proven> CheckProof(const Proof& proof, const Trusted& trusted) {
   Proven proven{walk.head(), walk.signers(), std::move(block).value(), Sha256(proof.header),
                 {},          proof.older};
   proven.lists = walk.TakeLists();
+  proven.after = proof.after;
   CompareWithRecoveries(trusted, &proven);
   Status status = CheckBlock(proven.hash, proof.slot, proof.path, proven.head.head);
   if (status.ok() && !proof.request) {
     status = CheckOlder(proof.older, proven.head.head);
+  }
+  if (status.ok() && (!proof.after.root.IsZero() || !proof.after.path.empty())) {
+    status = CheckOlder(proof.after, proven.head.head);
   }
   if (!status.ok() || !proof.request) {
     return status.ok() ? WithStatement(proof, std::move(proven)) : status;

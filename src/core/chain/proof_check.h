@@ -8,6 +8,7 @@
 // the first step of its leg, or follows the block of the cluster key in the first leg.
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -22,6 +23,8 @@
 
 namespace cairn::chain {
 
+struct Proven;
+
 /// What the user knows.
 struct Trusted {
   std::string cluster_key;
@@ -29,6 +32,9 @@ struct Trusted {
   std::set<std::pair<Slot, Hash>> recoveries = {};
   /// Ends the error that asks the user to accept a recovery: where else he must name it.
   std::string advice = {};
+  // Only Audit (core/chain/audit.h) uses the rest.
+  std::shared_ptr<const Proven> kept = nullptr;  ///< A file that the user has verified earlier.
+  std::set<std::uint64_t> unlinked = {};  ///< Sizes of heads from which a proof needs no path.
 };
 
 struct ProvenRequest {
@@ -52,6 +58,20 @@ struct ProvenList {
   std::size_t confirmed_by = 0;  ///< The index of the list that signed the head of its leg.
 };
 
+struct ListSummary {
+  Slot slot = 0;
+  std::vector<NodeId> nodes = {};
+};
+
+/// How a proof continues the file that the auditor has kept, directly or through other proofs.
+struct Continuation {
+  std::uint64_t size = 0;                    ///< Of the kept head.
+  ListSummary list = {};                     ///< The last list of signers in the kept file.
+  std::optional<ListSummary> smallest = {};  ///< Of the later lists.
+  std::vector<std::uint64_t> unlinked = {};  ///< Sizes of the heads on the way that had no path.
+  Revision next_revision = 0;                ///< See Audit::NextRevision.
+};
+
 struct Proven {
   SignedHead head;
   Signers signers;  ///< All who could have signed it, as far as the proof says.
@@ -66,7 +86,15 @@ struct Proven {
   Slot superseded = 0;  ///< An accepted recovery after the head.
   Slot retired = 0;     ///< A change of keys after the head, and the time of its block.
   Micros retired_time = 0;
+  // CheckAgainstKnownHead also sets these.
+  bool is_older = false;        ///< Than the known head.
+  bool is_untied = false;       ///< Nothing shows that both heads are of one history.
+  bool is_unconfirmed = false;  ///< No majority of the known head's keys confirms the later keys.
+  OlderRoot after = {};         ///< As in the proof.
+  std::optional<Continuation> continued = {};  ///< Set by Audit::Check.
 
+  /// Returns the root that the history had at this size, if the proof shows it.
+  [[nodiscard]] std::optional<Hash> RootAt(std::uint64_t size) const;
   /// Returns true if the history has this slot, and the proof shows that this list is not there.
   [[nodiscard]] bool Lacks(Slot list_slot, const Hash& list_hash) const;
 };

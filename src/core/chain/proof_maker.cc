@@ -91,6 +91,9 @@ class LegMaker {
       : archive_(archive), heads_(std::move(heads)), start_below_(start_below) {}
 
   Result<std::vector<ProofLeg>> Make() {
+    if (Status status = FindKeptList(); !status.ok()) {
+      return status;
+    }
     std::vector<ProofLeg> legs;
     while (size_ < heads_.back().head.size) {
       std::vector<const Block*> given;  // changes whose blocks the user knows
@@ -130,6 +133,17 @@ class LegMaker {
     return {heads_.back().head.origin, list.signers};
   }
 
+  Status FindKeptList() {
+    Status status;
+    while (status.ok() && known_ < archive_.changes.size() &&
+           archive_.changes[known_]->slot() < archive_.after) {
+      status = Apply();
+    }
+    kept_list_ = std::exchange(list_, {});
+    known_ = 0;
+    return status;
+  }
+
   /// Moves on to the last renewal that the proof may start at. Returns false if there is none.
   bool SkipToRenewal() {
     for (std::size_t i = archive_.changes.size(); i-- > known_;) {
@@ -149,14 +163,17 @@ class LegMaker {
   }
 
   /// The largest head behind the present place that a majority of these signers signed, and also one
-  /// of the list `too` if the head covers that.
+  /// of the list `too` if the head covers that. A head that passes the auditor's list needs its majority too.
   [[nodiscard]] const KnownHead* Farthest(const SignerList& list,
                                           const std::optional<SignerList>& too = {}) const {
     const std::uint64_t behind = std::max(size_, list.last);
     const SignerCount count = CountOf(list);
+    const auto satisfies = [this](const SignerList& other, const KnownHead& head) {
+      return head.head.size <= other.last || CountOf(other).HasQuorum(head);
+    };
     for (auto head = heads_.rbegin(); head != heads_.rend() && head->head.size > behind; ++head) {
-      if (count.HasQuorum(*head) &&
-          (!too || head->head.size <= too->last || CountOf(*too).HasQuorum(*head))) {
+      if (count.HasQuorum(*head) && (!too || satisfies(*too, *head)) &&
+          (list.last >= kept_list_.last || satisfies(kept_list_, *head))) {
         return &*head;
       }
     }
@@ -260,6 +277,7 @@ class LegMaker {
   std::uint64_t size_ = 0;  // of the last leg's head
   std::size_t known_ = 0;   // changes that list_ has behind it
   SignerList list_;
+  SignerList kept_list_;  // as of the auditor's head; empty if there is none
   std::map<std::pair<Slot, Slot>, std::optional<Hash>> subtrees_;
 };
 
@@ -285,7 +303,7 @@ Status SetHeadAndLegs(const Archive& archive, KnownHead head, Slot start_below, 
     }
   }
   proof->head = FormatNote(head.note);
-  start_below = std::min(start_below, head.head.size);
+  start_below = std::min(archive.after == 0 ? start_below : archive.after, head.head.size);
   heads.push_back(std::move(head));
   Result<std::vector<ProofLeg>> legs = LegMaker(archive, std::move(heads), start_below).Make();
   if (!legs.ok()) {
@@ -293,6 +311,13 @@ Status SetHeadAndLegs(const Archive& archive, KnownHead head, Slot start_below, 
   }
   proof->legs = std::move(legs).value();
   return Status::Ok();
+}
+
+/// Requires: `older` is not 0, and the archive has the hashes of its last block.
+Result<OlderRoot> OlderRootOf(const Archive& archive, std::uint64_t older, std::uint64_t size) {
+  const std::optional<Hash> root = archive.history(0, older);
+  std::optional<MerklePath> path = ConsistencyPath(older, size, archive.history);
+  return root && path ? Result<OlderRoot>({older, *root, std::move(*path)}) : Unreadable();
 }
 
 /// Completes a proof under this head. Its legs start at the last renewal below `start_below`.
@@ -315,6 +340,16 @@ Result<Proof> ProveUnder(const Archive& archive, Proof proof, const std::string&
     return Unreadable();
   }
   proof.path = std::move(*path);
+  // Without the path the proof is still of use: the verifier names the lack, and the auditor decides.
+  const std::uint64_t size = known->head.size;
+  const bool has_path =
+      archive.after != 0 && archive.after <= size && archive.tiles.Covers(archive.after - 1);
+  Result<OlderRoot> after =
+      has_path ? OlderRootOf(archive, archive.after, size) : OlderRoot{archive.after, {}, {}};
+  if (!after.ok()) {
+    return after.status();
+  }
+  proof.after = std::move(after).value();
   const Status status = SetHeadAndLegs(archive, known.value(), start_below, &proof);
   return status.ok() ? Result<Proof>(std::move(proof)) : status;
 }
@@ -333,7 +368,8 @@ Result<Proof> Refresh(const Archive& archive, Proof proof, const std::string& he
   const Slot slot = proof.slot;
   const auto change = std::ranges::lower_bound(archive.changes, slot, {},
                                                [](const BlockPtr& block) { return block->slot(); });
-  if (change == archive.changes.end() || (*change)->slot() != slot || !RenewsKeys(*change)) {
+  if (archive.after != 0 || change == archive.changes.end() || (*change)->slot() != slot ||
+      !RenewsKeys(*change)) {
     return ProveUnder(archive, std::move(proof), head, kAnySlot);
   }
   // The first head that covers a renewal gives the shortest proof that leads to it.
@@ -379,13 +415,12 @@ Result<Proof> ProveHead(const Archive& archive, const Block& block, std::uint64_
     return HashesAreDropped(archive, "it can't show that its history continues a head of " +
                                          std::to_string(older) + " blocks");
   }
-  const std::optional<Hash> root = archive.history(0, older);
-  std::optional<MerklePath> path = ConsistencyPath(older, size, archive.history);
-  if (!root || !path) {
-    return Unreadable();
+  Result<OlderRoot> root = OlderRootOf(archive, older, size);
+  if (!root.ok()) {
+    return root.status();
   }
   Proof proven = std::move(made).value();
-  proven.older = {older, *root, std::move(*path)};
+  proven.older = std::move(root).value();
   return proven;
 }
 

@@ -21,6 +21,8 @@ struct Archive {
   /// the signers before it signed.
   std::vector<std::string> heads;
   KeptTiles tiles = {};  ///< What `history` can read.
+  /// If not 0, proofs continue the auditor's head of this size (core/chain/audit.h).
+  std::uint64_t after = 0;
 };
 
 /// The archive for a verifier that refuses lists of version 3. Its proofs end their steps before the first

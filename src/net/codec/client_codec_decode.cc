@@ -90,12 +90,14 @@ api::ReceiptCall Take(wire::ReceiptCall* from, FieldCheck& check) {
           .hash_only = from->hash_only(),
           .header = std::move(*from->mutable_header()),
           .revision = from->revision(),
-          .with_outcome = from->with_outcome()};
+          .with_outcome = from->with_outcome(),
+          .after = CheckedSlot(from->after(), check)};
 }
 
 api::HeadCall Take(wire::HeadCall* from, FieldCheck& check) {
   api::HeadCall head{CheckedSlot(from->slot(), check), CheckedSlot(from->older(), check),
                      from->recover()};
+  head.after = CheckedSlot(from->after(), check);
   if (from->has_entries() || from->has_changes()) {
     check.Require(head.older == 0 && !head.recover && from->has_entries() != from->has_changes(),
                   "it asks for entries and for something else");

@@ -98,6 +98,7 @@ void Put(const api::HeadCall& from, wire::Call& call) {
   call.mutable_head()->set_slot(from.slot);
   call.mutable_head()->set_older(from.older);
   call.mutable_head()->set_recover(from.recover);
+  call.mutable_head()->set_after(from.after);
   if (from.entries) {
     wire::EntriesQuery* to = from.entries->of_changes ? call.mutable_head()->mutable_changes()
                                                       : call.mutable_head()->mutable_entries();
@@ -121,6 +122,7 @@ void Put(const api::ReceiptCall& from, wire::Call& call) {
   to->set_header(from.header);
   to->set_revision(from.revision);
   to->set_with_outcome(from.with_outcome);
+  to->set_after(from.after);
 }
 
 void Put(const api::BackupCall& from, wire::Call& call) {

@@ -83,8 +83,17 @@ Status CheckReadable(const Request& request, const api::ReceiptCall& call, Clust
                       "--hash-only, or the release that the nodes run");
 }
 
-Slot SlotOf(const std::variant<api::HeadCall, api::ReceiptCall>& call) {
-  return std::visit([](const auto& each) { return each.slot; }, call);
+Slot AfterOf(const std::variant<api::HeadCall, api::ReceiptCall>& call) {
+  return std::visit([](const auto& each) { return each.after; }, call);
+}
+
+/// Returns the slot that the head must cover. A lagging node gets some time to reach the auditor's head.
+/// After a restore it may never do so, and then only a proof shows the client why.
+Slot SlotOf(const std::variant<api::HeadCall, api::ReceiptCall>& call, Slot applied,
+            Micros waited) {
+  const Slot slot = std::visit([](const auto& each) { return each.slot; }, call);
+  const Slot kept = std::max<Slot>(AfterOf(call), 1) - 1;
+  return kept <= applied || waited < kHeadPatience / 2 ? std::max(slot, kept) : slot;
 }
 
 /// Returns the question whose answer the proof must state, if the call asks for a statement.
@@ -257,8 +266,9 @@ void Proofs::ReplyWith(const Waiting& waiting, const Result<chain::Proof>& proof
   if (file.ok() && file->size() > kMaxServedProofBytes) {
     file = Status(Code::kTooLarge,
                   "the proof has " + std::to_string(file->size()) +
-                      " bytes, which is too much for one reply: use --hash-only, or shorten all "
-                      "proofs with `cairn key recover`");
+                      " bytes, which is too much for one reply: use --hash-only, or " +
+                      (AfterOf(waiting.call) == 0 ? "shorten all proofs with `cairn key recover`"
+                                                  : "continue after a newer head"));
   }
   if (file.ok()) {
     door_->Reply(waiting.from, api::ProofFile{std::move(file).value()});
@@ -293,8 +303,8 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
     ReplyWith(waiting, Status::Unavailable("the leader has not shortened the proofs yet"));
     return true;
   }
-  const Slot slot = SlotOf(waiting.call);
   const Slot applied = durable_->machine->applied();
+  const Slot slot = SlotOf(waiting.call, applied, now - waiting.since);
   if (!waiting.asked && applied >= slot) {
     replica_->heads().Want(speaks);
     waiting.asked = true;
@@ -322,7 +332,7 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
   return AddStatement(waiting, now);
 }
 
-Result<chain::Archive> Proofs::ReadArchive(ClusterVersion speaks) {
+Result<chain::Archive> Proofs::ReadArchive(const Waiting& waiting) {
   const std::vector<SignerList>& lists = replica_->heads().lists();
   while (changes_.size() < lists.size()) {
     const Result<BlockPtr> block = durable_->ledger->Read(lists[changes_.size()].last);
@@ -335,12 +345,14 @@ Result<chain::Archive> Proofs::ReadArchive(ClusterVersion speaks) {
   for (const replica::HeadToKeep& head : replica_->heads().kept()) {
     archive.heads.push_back(head.note);
   }
-  return speaks < kFourthVersion ? chain::BeforeRegrouping(std::move(archive)) : std::move(archive);
+  archive.after = AfterOf(waiting.call);
+  return waiting.from.max_version < kFourthVersion ? chain::BeforeRegrouping(std::move(archive))
+                                                   : std::move(archive);
 }
 
 Result<chain::Proof> Proofs::Prove(const api::HeadCall& call, const Waiting& waiting) {
   const replica::GatheredHead& head = replica_->heads().newest(waiting.from.max_version);
-  const Result<chain::Archive> archive = ReadArchive(waiting.from.max_version);
+  const Result<chain::Archive> archive = ReadArchive(waiting);
   const Result<BlockPtr> block = durable_->ledger->Read(head.size - 1);
   if (!archive.ok() || !block.ok()) {
     return archive.ok() ? Status::Unavailable(block.status().message()) : archive.status();
@@ -351,7 +363,7 @@ Result<chain::Proof> Proofs::Prove(const api::HeadCall& call, const Waiting& wai
 Result<chain::Proof> Proofs::Prove(const api::ReceiptCall& call, Waiting& waiting) {
   const api::Caller* const caller = waiting.caller.get();
   const std::string& head = replica_->heads().newest(waiting.from.max_version).note;
-  const Result<chain::Archive> archive = ReadArchive(waiting.from.max_version);
+  const Result<chain::Archive> archive = ReadArchive(waiting);
   if (archive.ok() && !call.header.empty()) {
     chain::Proof block;
     block.header = call.header;

@@ -61,8 +61,8 @@ class Proofs {
   bool Answer(Waiting& waiting, Micros now);
   [[nodiscard]] Result<chain::Proof> Prove(const api::HeadCall& call, const Waiting& waiting);
   [[nodiscard]] Result<chain::Proof> Prove(const api::ReceiptCall& call, Waiting& waiting);
-  /// What this node keeps for the proofs of such a client. Unavailable if a block is missing.
-  [[nodiscard]] Result<chain::Archive> ReadArchive(ClusterVersion speaks);
+  /// What this node keeps for the proof of that call. Unavailable if a block is missing.
+  [[nodiscard]] Result<chain::Archive> ReadArchive(const Waiting& waiting);
 
   door::Door* door_;
   replica::Replica* replica_;

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/unit/base/common/contains.h"
 #include "tests/unit/client/fake_cluster.h"
 #include "tests/unit/core/chain/proof_stage.h"
 #include "tests/unit/core/chain/regroup_stage.h"
@@ -40,11 +41,11 @@ class ProofClientTest : public ::testing::Test {
 
   /// Each command of a person is a client of its own.
   template <typename Call>
-  Result<HeadMemory::Met> Ask(const Call& call) {
+  Result<HeadMemory::Met> Ask(const Call& call, chain::Trusted trusted = {}) {
     Environment environment = fake_.MakeEnvironment();
     environment.heads_at = directory_.Sub("heads");
     Client client(fake_.cluster, {}, std::move(environment));
-    ProofClient proofs(&client, {});
+    ProofClient proofs(&client, std::move(trusted));
     return call(proofs);
   }
   Result<HeadMemory::Met> AskHead() {
@@ -84,6 +85,18 @@ TEST_F(ProofClientTest, ARewrittenHistoryIsRefusedWithHeadsAndReceipts) {
   const auto receipt =
       Ask([](ProofClient& proofs) { return proofs.Receipt(api::ReceiptCall{.slot = 25}); });
   EXPECT_EQ(receipt.status().code(), Code::kIntegrity);
+}
+
+TEST_F(ProofClientTest, ANodeThatIgnoresTheKeptFileIsReported) {
+  Show(Honest(), 30);
+  const Result<HeadMemory::Met> kept = AskHead();
+  ASSERT_TRUE(kept.ok()) << kept.status().message();
+  const Status status =
+      Ask([](ProofClient& proofs) { return proofs.Head(0); },
+          {.cluster_key = "", .kept = std::make_shared<chain::Proven>(kept->proven)})
+          .status();
+  EXPECT_EQ(status.code(), Code::kUsage);
+  EXPECT_TRUE(Contains(status.message(), "older release, which ignores --after"));
 }
 
 TEST_F(ProofClientTest, TheKeyInTheClusterFileCounts) {

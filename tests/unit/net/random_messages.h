@@ -204,9 +204,10 @@ class RandomMessages {
                             true},
             api::HeadCall{AnySlot(), AnySlot(), AnySlot() % 2 == 0},
             api::HeadCall{.entries = api::EntriesQuery{Bytes(40), Bytes(40), Wide(), true,
-                                                       Number(0, 1) == 1, Wide(), Wide()}},
+                                                       Number(0, 1) == 1, Wide(), Wide()},
+                          .after = AnySlot()},
             api::ReceiptCall{AnySlot(), 7, Bytes(40), Wide(), Wide(), true, std::string(100, 'h'),
-                             Wide(), true}};
+                             Wide(), true, AnySlot()}};
   }
 
   /// One reply of every type to a client.
@@ -480,11 +481,11 @@ inline auto Fields(const api::ChainPart& m) {
   return std::make_tuple(m.tip, m.decided, Fields(m.blocks));
 }
 inline auto Fields(const api::HeadCall& m) {
-  return std::tie(m.slot, m.older, m.recover, m.entries);
+  return std::tie(m.slot, m.older, m.recover, m.entries, m.after);
 }
 inline auto Fields(const api::ReceiptCall& m) {
   return std::tie(m.slot, m.index, m.key, m.client, m.sequence, m.hash_only, m.header, m.revision,
-                  m.with_outcome);
+                  m.with_outcome, m.after);
 }
 inline auto Fields(const api::BackupCall& m) {
   return std::tie(m.step, m.first, m.last, m.base, m.backup);

@@ -336,7 +336,13 @@ void ServeHistory(Errand& errand) {
 }
 
 /// Asks for a proof, and sends it as a file of that name, which must be a literal.
-void SendProof(Errand& errand, api::CallBody call, std::string_view name) {
+template <typename Call>
+void SendProof(Errand& errand, Call call, std::string_view name) {
+  const Result<std::uint64_t> after = NumberIn(errand.request(), "after", 0);
+  if (Refuses(errand, {after.status()})) {
+    return;
+  }
+  call.after = after.value();
   AskFor<api::ProofFile>(
       errand, std::move(call),
       [&errand, name](api::ProofFile& proof) {
@@ -499,12 +505,13 @@ const std::vector<Route>& AllRoutes() {
       {"GET", "/block", ServeBlock},
       {"GET", "/keys", ServeKeys},
       {"GET", "/history", ServeHistory},
-      {"GET", "/receipt", ServeReceipt, {"key", "revision", "hash_only", "no_outcome"}},
+      {"GET", "/receipt", ServeReceipt, {"key", "revision", "hash_only", "no_outcome", "after"}},
       {"GET",
        "/proof",
        ServeProof,
-       {"key", "prefix", "from", "revision", "hash_only", "changes", "from_revision", "offset"}},
-      {"GET", "/head", ServeHead, {"since"}},
+       {"key", "prefix", "from", "revision", "hash_only", "changes", "from_revision", "offset",
+        "after"}},
+      {"GET", "/head", ServeHead, {"since", "after"}},
       {"POST", "/put", ServeWrite<Op::kPut>, {"key", "revision"}},
       {"POST", "/del", ServeWrite<Op::kDel>, {"key", "revision"}},
       {"POST", "/fault", ServeFault, {"do", "a", "b", "ms"}},

@@ -76,17 +76,19 @@ TEST_F(DemandsTest, APrefixOrAnAbsentKeyMustBeCovered) {
 
 TEST_F(DemandsTest, AppendOnlyLooksAtAllPartsFromTheFirstRevision) {
   const Demands append{.append_only = true};
+  const std::string advice = "\nto accept a known change, add --accept-change REVISION:KEY";
   const Proven start = Changes({1, 0}, {5, 1}, {false, "a", 5});
   const Proven rest = Changes({5, 1}, {}, {false, "b", 6});
   EXPECT_EQ(Verdicts({rest, start}, append), "+");
   EXPECT_EQ(Verdicts({start, Changes({5, 1}, {}, {false, "a", 6})}, append),
-            "the key \"a\" was overwritten at revision 6");
+            "the key \"a\" was overwritten at revision 6" + advice);
   EXPECT_EQ(Verdicts({start, Changes({5, 1}, {}, {true, "a", 6})}, append),
-            "the key \"a\" was deleted at revision 6");
+            "the key \"a\" was deleted at revision 6" + advice);
   EXPECT_EQ(Verdicts({start}, append), "the part that begins at revision 5 is missing");
   EXPECT_NE(Verdicts({rest}, {.prefix = ""}), "+");
   EXPECT_EQ(Verdicts({Changes({2, 0}, {}, {})}, append),
-            "the proof begins at revision 2, so it does not show earlier changes");
+            "the proof begins at revision 2, so it does not show earlier changes; add their proof, "
+            "or if they are pruned, --accept-gap 1-1");
   EXPECT_EQ(Verdicts({last_}, append), "--append-only needs a proof from `cairn history --proof`");
 }
 

@@ -1,0 +1,162 @@
+#include "core/chain/audit.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+namespace cairn::chain {
+namespace {
+
+ListSummary SummaryOf(const ProvenList& list) {
+  ListSummary summary{list.slot, {}};
+  for (const auto& [node, signer] : list.signers) {
+    summary.nodes.push_back(node);
+  }
+  return summary;
+}
+
+std::string NewAuditAdvice(const ProvenList& recovery) {
+  return "; if your operator confirms that value, verify a new head with --accept-recovery " +
+         FormatRecovery({recovery.slot, recovery.hash}) + ", and start a new audit after it";
+}
+
+Status CheckNoRestore(const ProvenList& base, const Proven& proven) {
+  for (const ProvenList& list : proven.lists) {
+    if (list.accepted && list.shares_block && (list.slot > base.slot || list.time > base.time)) {
+      return Status::Integrity("the cluster was restored to slot " + std::to_string(list.slot - 1) +
+                               " since the file that you have kept, according to this proof" +
+                               NewAuditAdvice(list));
+    }
+  }
+  return Status::Ok();
+}
+
+Status NotConfirmed(const ProvenList& trusted, const ProvenList& list) {
+  return Status::Integrity("no majority of the keys of slot " + std::to_string(trusted.slot) +
+                           " confirms the keys of slot " + std::to_string(list.slot) +
+                           (list.accepted ? ", as after `cairn key recover`" + NewAuditAdvice(list)
+                                          : ": it may be forged with retired keys; get a new "
+                                            "proof with --after"));
+}
+
+/// A2.
+Status CheckLists(const ProvenList& base, const Proof& proof, Proven* proven) {
+  std::vector<ProvenList>& lists = proven->lists;
+  const auto own = std::ranges::lower_bound(lists, base.slot, {}, &ProvenList::slot);
+  // A list of version 2 names only changed keys, so the same block can give other keys after a gap.
+  const auto key_of = [](const auto& signer) { return std::pair(signer.first, signer.second.key); };
+  if (own == lists.end() || own->hash != base.hash ||
+      !std::ranges::equal(own->signers, base.signers, {}, key_of, key_of)) {
+    return Status::Integrity("it lacks the keys of slot " + std::to_string(base.slot) +
+                             ", which you trust: it may be forged with retired keys; get a new "
+                             "proof with --after");
+  }
+  auto trusted = own;
+  for (auto list = own + 1; list != lists.end(); ++list) {
+    const auto before = list - 1;
+    bool is_confirmed = list->previous == before->slot;
+    if (before == own || list->leg != before->leg) {
+      trusted = before;
+      const bool is_last = list->leg + 1 == proof.legs.size();
+      const Result<SignedHead> head = OpenHead(is_last ? proof.head : proof.legs[list->leg].head,
+                                               proven->head.head.origin, trusted->signers);
+      is_confirmed = is_confirmed && head.ok() && CheckQuorum(head.value(), trusted->signers).ok();
+    }
+    if (!is_confirmed) {
+      return NotConfirmed(*trusted, *list);
+    }
+    list->accepted = false;
+    std::optional<ListSummary>& smallest = proven->continued->smallest;
+    if (!smallest || list->signers.size() < smallest->nodes.size()) {
+      smallest = SummaryOf(*list);
+    }
+  }
+  return Status::Ok();
+}
+
+}  // namespace
+
+Audit::Audit(Trusted trusted) : trusted_(std::move(trusted)) {
+  const Head& head = trusted_.kept->head.head;
+  const ProvenList& list = trusted_.kept->lists.back();
+  bases_[head.size] = {head, list, {head.size, SummaryOf(list)}};
+}
+
+Result<Proven> Audit::Check(const Proof& proof) {
+  if (trusted_.kept->head.head.origin != trusted_.cluster_key) {
+    return Status::Integrity("the file that you have kept belongs to another cluster");
+  }
+  // These recoveries only lead through the proof. CheckLists does not rely on them.
+  Trusted claimed{trusted_.cluster_key, trusted_.recoveries};
+  claimed.recoveries.merge(ClaimedBy(proof).recoveries);
+  Result<Proven> checked = CheckProof(proof, claimed);
+  if (!checked.ok()) {
+    return checked;
+  }
+  Proven proven = std::move(checked).value();
+  const Base& base = BaseOf(proven);
+  proven.continued = base.continued;
+  Status status = CheckNoRestore(base.list, proven);
+  status = status.ok() ? CheckHistory(base.head, &proven) : status;
+  status = status.ok() ? CheckLists(base.list, proof, &proven) : status;
+  if (!status.ok()) {
+    return status;
+  }
+  const Head& head = proven.head.head;
+  bases_.try_emplace(head.size, Base{head, proven.lists.back(), *proven.continued});
+  if (proven.statement && proven.statement->is_changes()) {
+    proven.continued->next_revision =
+        NextRevision(proven.statement->question.from, proven.statement->question.to);
+  }
+  return proven;
+}
+
+Revision Audit::NextRevision(const std::string& from, const std::string& to) const {
+  const std::optional<Statement>& kept = trusted_.kept->statement;
+  if (!kept || !kept->is_changes() || kept->question.from != from || kept->question.to != to) {
+    return 0;
+  }
+  const Revision rest = kept->next_position.revision;
+  return rest != 0 ? rest : kept->question.revision + 1;
+}
+
+const Audit::Base& Audit::BaseOf(const Proven& proven) const {
+  for (const std::uint64_t size : {proven.after.size, proven.older.size, proven.head.head.size}) {
+    if (const auto base = bases_.find(size); base != bases_.end()) {
+      return base->second;
+    }
+  }
+  return bases_.begin()->second;
+}
+
+/// A1.
+Status Audit::CheckHistory(const Head& base, Proven* proven) const {
+  const std::string size = std::to_string(base.size);
+  const std::string head = "the head of " + size + " blocks";
+  if (proven->head.head.size < base.size) {
+    return Status::Integrity("it is older than " + head +
+                             " that you have kept; if it is a new proof, the cluster has lost or "
+                             "withholds blocks");
+  }
+  if (const std::optional<Hash> root = proven->RootAt(base.size)) {
+    return root == base.root ? Status::Ok()
+                             : Status::Integrity("its history excludes " + head +
+                                                 " that you have kept: somebody rewrote it");
+  }
+  if (proven->after.size != base.size) {
+    return Status::Integrity(
+        "it was not made after " + head +
+        (proven->after.size == 0
+             ? "; get a new proof with --after"
+             : "; add the proof whose head has " + std::to_string(proven->after.size) + " blocks"));
+  }
+  proven->continued->unlinked.push_back(base.size);
+  return trusted_.unlinked.contains(base.size)
+             ? Status::Ok()
+             : Status::Integrity("it has no path from " + head +
+                                 ", as after `cairn retain --drop-hashes`, so it can't rule out a "
+                                 "rewritten history; to accept that, add --accept-unlinked " +
+                                 size);
+}
+
+}  // namespace cairn::chain
