@@ -9,7 +9,8 @@
 
 The exit code is 0 if every file holds, 6 if one does not, and 2 for a mistake in the command.
 It is 3 if --key asks for a write that did not happen, or for a key that is proven absent.
-The format is defined in cairn's src/core/chain/proof.h and statement.h, the rules in proof_check.h.
+The format is defined in cairn's src/core/chain/proof.h and statement.h, the rules in proof_check.h
+and audit.h.
 """
 
 import argparse
@@ -42,6 +43,7 @@ except ImportError as missing:
 
 MAX_PROOF_BYTES = 8 << 20
 MAX_FILE_BYTES = 2 * MAX_PROOF_BYTES  # UTF-16 takes two bytes for one.
+MAX_AUDIT_BYTES = 256 << 20  # Of a file with several parts.
 MAX_LINES = 1 << 16
 MAX_LEGS = 20_000
 MAX_SIGNATURE_BYTES = 256 << 10
@@ -52,6 +54,8 @@ MAX_TXN_DEPTH = 128
 MAX_NODES = 9
 MAX_STATED_ITEMS = 10_000
 QUOTED_BYTES = 200
+CLOCK_SKEW = 300  # Seconds.
+FIRST_LINE = "c2sp.org/tlog-proof@v1"
 # Unicode classes these characters as printable, but they are blank.
 INVISIBLE = re.compile("[\u034f\u115f\u1160\u17b4\u17b5\u180b-\u180f\u2800\u3164\ufe00-\ufe0f\uffa0"
                        "\ufffc\U000e0100-\U000e01ef]")
@@ -183,6 +187,15 @@ class Changes:
 
 
 @dataclass(frozen=True)
+class Continuation:
+    """How a proof continues the file that the auditor has kept. A list is a slot and its nodes."""
+    kept: "Proven" = field(repr=False)
+    first: tuple[int, list[int]]  # The last list of signers in the kept file.
+    smallest: Optional[tuple[int, list[int]]] = None  # Of the later lists.
+    unlinked: tuple[int, ...] = ()  # The sizes of the heads on the way that had no path.
+
+
+@dataclass(frozen=True)
 class Proven:
     block: Block
     request: Optional[Request]  # Only a receipt has one.
@@ -195,6 +208,12 @@ class Proven:
     retired: Optional[int] = None  # The slot at which the signing keys were replaced.
     retired_time: Optional[int] = None  # In seconds. None if a recovery replaced the keys.
     signers: "_Signers" = field(default_factory=lambda: _Signers(), repr=False, compare=False)
+    after: tuple[int, Optional[bytes]] = (0, None)  # Like `older`, for the auditor's kept head.
+    continued: Optional[Continuation] = None  # Set by verify_after().
+    is_older: bool = False  # Than the known head.
+    is_untied: bool = False  # Nothing shows that the known head is of the same history.
+    is_unconfirmed: bool = False  # No majority of the known head's keys confirms the later keys.
+    accepted: tuple[str, ...] = ()  # The gaps and changes that demand() was told to accept.
 
     def digest_of(self, key: bytes) -> Optional[bytes]:
         """Returns the SHA-256 of the value that the request gave the key, or that the key had.
@@ -515,18 +534,23 @@ class _Signers:
         self.last, self.regrouped = step.block.slot, self.regrouped or step.replaces_all
         keys = set(self.keys.values())
         _need(len(keys) == len(self.keys), "two nodes have the same key")
-        _need(not WEAK_KEYS & {int.from_bytes(key, "little") % 2**255 for key in keys},
-              "a node has a key with which anybody can sign")
+        _need(not any(map(_has_small_order, keys)), "a node has a key with which anybody can sign")
 
 
-def _parse_note(note: str) -> tuple[str, set[tuple[str, bytes]]]:
+def _has_small_order(point: bytes) -> bool:
+    return int.from_bytes(point, "little") % 2**255 in WEAK_KEYS
+
+
+def _parse_note(note: str) -> tuple[str, list[tuple[str, bytes]]]:
     """Splits a signed note into its text and its signatures, each with the signer's name."""
     text, gap, tail = note.partition("\n\n")
     _need(gap and len(tail.encode()) < MAX_SIGNATURE_BYTES, "a head is cut off or too long")
     *lines, rest = tail.split("\n")
     found = [re.fullmatch("\u2014 ([^ ]*) (.*)", line) for line in lines]
     _need(all(found) and not rest, "a line under a head is not a signature")
-    return text + "\n", {(line[1], _base64(line[2])) for line in found if line}
+    # A node's last signature counts, so repeated lines keep their last position.
+    backwards = dict.fromkeys((line[1], _base64(line[2])) for line in reversed(found) if line)
+    return text + "\n", list(backwards)[::-1]
 
 
 def _is_signed(key: bytes, message: str, signature: bytes) -> bool:
@@ -534,7 +558,7 @@ def _is_signed(key: bytes, message: str, signature: bytes) -> bool:
         Ed25519PublicKey.from_public_bytes(key).verify(signature, message.encode())
     except (InvalidSignature, ValueError):
         return False
-    return True
+    return not _has_small_order(key) and not _has_small_order(signature[:32])  # As in libsodium.
 
 
 def _signed_at(key: bytes, text: str, payload: bytes, timed: bool) -> Optional[int]:
@@ -555,7 +579,7 @@ def _open_head(note: str, cluster_key: str, keys: dict[int, bytes]) -> Head:
     for node, key in keys.items():
         name = f"{origin}/{node}"
         key_id = _sha(name.encode(), b"\n\4", key)[:4]
-        for payload in sorted(p for by, p in signatures if by == name and p.startswith(key_id)):
+        for payload in (p for by, p in signatures if by == name and p.startswith(key_id)):
             seconds = _signed_at(key, text, payload, timed=True)
             _need(seconds is not None, f"the signature of node {node} is wrong")
             head.signed[node] = seconds or 0
@@ -571,7 +595,8 @@ def _unconfirmed(step: _Step) -> ProofError:
         f" the same value for your operator, add --accept-recovery {step.name}", step.name)
 
 
-def _walk(reader: _Reader, cluster_key: str, last_note: str, accepted: set[str]) -> _Signers:
+def _walk(reader: _Reader, cluster_key: str, last_note: str, accepted: set[str],
+          accepts_all: bool) -> _Signers:
     """Follows the changes of signers from the cluster key, and returns those of the last head."""
     legs, steps_left = reader.number(4), MAX_LEGS
     _need(0 < legs <= MAX_LEGS, "the proof has no list of signers")
@@ -587,14 +612,15 @@ def _walk(reader: _Reader, cluster_key: str, last_note: str, accepted: set[str])
             _need(steps and cluster_key == "cairn/" + steps[0].block.hash.hex(),
                   "the proof does not begin with the block of the cluster key: it belongs to"
                   " another cluster")
-            if count > 1 and steps[1].is_renewal and steps[1].name not in accepted:
-                raise _unconfirmed(steps[1])
             signers.take(steps[0])
             given = 1
         candidate = steps[given] if given < count else None
-        if candidate and candidate.name in accepted:
+        if candidate and (candidate.name in accepted
+                          or accepts_all and signers.is_recovery(candidate)):
             signers.take(candidate, accepted=True)
             given, candidate = given + 1, None
+        elif candidate and candidate.is_renewal and before is None:
+            raise _unconfirmed(candidate)
         try:
             head = _open_head(note or last_note, cluster_key, signers.keys)
         except ProofError:
@@ -698,27 +724,35 @@ def _lacks(proven: Proven, name: str) -> bool:
             and not any(slot in gap for gap in signers.gaps))
 
 
+def _root_at(proven: Proven, size: int) -> Optional[bytes]:
+    shown = [proven.after, proven.older, (proven.head.size, proven.head.root)]
+    return dict(filter(None, shown)).get(size)
+
+
 def _continues(one: Proven, other: Proven) -> Optional[bool]:
     """Whether the larger head continues the smaller one. None if the files do not show that."""
     old, new = sorted((one, other), key=lambda proven: proven.head.size)
-    roots = dict(filter(None, [new.older, (new.head.size, new.head.root)]))
-    return roots[old.head.size] == old.head.root if old.head.size in roots else None
+    root = _root_at(new, old.head.size)
+    return root == old.head.root if root else None
 
 
-def _is_confirmed(proven: Proven, keys: dict[int, bytes], end: int) -> bool:
-    """Whether `keys`, the signers before the slot `end`, confirm the proof or its later keys."""
-    def signed(note: str, listed: dict[int, bytes]) -> bool:
-        try:
-            head = _open_head(note, note.partition("\n")[0], listed)
-        except ProofError:
-            return False
-        return sum(listed[node] == keys.get(node) for node in head.signed) > len(listed) // 2
+def _is_majority(note: str, listed: dict[int, bytes], keys: dict[int, bytes]) -> bool:
+    """Whether those of the listed keys that are also in `keys` are a majority under the head."""
+    try:
+        head = _open_head(note, note.partition("\n")[0], listed)
+    except ProofError:
+        return False
+    return sum(listed[node] == keys.get(node) for node in head.signed) > len(listed) // 2
 
+
+def _confirmations(proven: Proven, keys: dict[int, bytes], end: int) -> tuple[bool, bool]:
+    """Whether `keys`, the signers before the slot `end`, confirm the proof or its later keys: by
+    their own majority, and by that of an earlier list."""
     for step in proven.signers.steps.values():
         if step.block.slot >= end:
-            return signed(step.note, keys) or signed(step.note, step.openers)
-    stated = proven.signers.of_statement or keys
-    return signed(proven.head.note, keys) and len(stated.items() & keys.items()) > len(keys) // 2
+            return _is_majority(step.note, keys, keys), _is_majority(step.note, step.openers, keys)
+    stated = (proven.signers.of_statement or keys).items() & keys.items()
+    return _is_majority(proven.head.note, keys, keys) and len(stated) > len(keys) // 2, False
 
 
 def _under_head(proven: Proven, known: Proven) -> Proven:
@@ -728,6 +762,8 @@ def _under_head(proven: Proven, known: Proven) -> Proven:
     cut = next((s.block for s in steps if s.is_closing and _lacks(proven, s.name)), None)
     foreign = [s.block for s in own
                if s.is_accepted and (s.block.slot >= known.head.size or _lacks(known, s.name))]
+    proven = replace(proven, is_older=proven.head.size < known.head.size,
+                     is_untied=not _continues(proven, known))
     if cut and not (foreign and foreign[-1].time > cut.time):
         proven = replace(proven, abandoned=cut.slot)
     _need(cut or any(s.is_closing and _lacks(known, s.name) for s in own)
@@ -739,25 +775,45 @@ def _under_head(proven: Proven, known: Proven) -> Proven:
     end = cut.slot if cut else known.head.size
     last = [s for s in steps if s.block.slot < min(end, proven.head.size)][-1]
     is_before_gap = any(gap.start == last.block.slot + 1 for gap in known.signers.gaps)
+    by_majority, by_earlier_list = _confirmations(proven, last.signers, end)
     _need(not any(s.block.slot < end and _lacks(known, s.name) for s in own)
-          and (is_before_gap or _is_confirmed(proven, last.signers, end)),
+          and (is_before_gap or by_majority or by_earlier_list),
           f"the head that you know shows that the keys were replaced at slot {last.block.slot}, and"
           " no majority of the new keys confirms this proof: it may be forged with retired keys")
+    proven = replace(proven, is_unconfirmed=not is_before_gap and not by_majority)
     for step in steps:
         if step.block.slot >= proven.head.size and step.signers != proven.signers.keys:
+            _need(cut or proven.block.time <= step.block.time, "its block is dated after its keys"
+                  f" were retired at slot {step.block.slot}: it is forged with retired keys")
             seconds = step.block.time // 10**6 if proven.retired is None else None
             return replace(proven, retired=step.block.slot, retired_time=seconds)
     return proven
 
 
+def _text(data: bytes, most: int) -> str:
+    _need(len(data) <= most, "the file is larger than any proof")
+    if data.startswith(codecs.BOM_UTF16_BE) or data[:1] == b"\0":
+        return _decode(data, "utf-16-be")
+    is_wide = data.startswith(codecs.BOM_UTF16_LE) or data[1:2] == b"\0"
+    return _decode(data, "utf-16-le" if is_wide else "utf-8")
+
+
+def split_parts(data: bytes) -> list[bytes]:
+    """Returns the proofs in a file. A file that was made with --after may have several."""
+    is_single = data.replace(b"\0", b"").count(FIRST_LINE.encode()) < 2
+    _need(len(data) <= (MAX_FILE_BYTES if is_single else MAX_AUDIT_BYTES),
+          "the file is larger than any proof")
+    if is_single:
+        return [data]
+    start = f"(?<=[\r\n])(?=\ufeff?[ \t]*{re.escape(FIRST_LINE)}[ \t]*[\r\n])"
+    text = _text(data, MAX_AUDIT_BYTES).lstrip("\ufeff \t\r\n")
+    # No proof is as short as 512 bytes, so this limit only bounds the parts of a damaged file.
+    return [part.encode() for part in re.split(start, text, maxsplit=len(text) // 512 + 1)]
+
+
 def _bare_text(data: bytes) -> str:
     """Removes what mail programs and editors add around lines, where a proof has nothing."""
-    _need(len(data) <= MAX_FILE_BYTES, "the file is larger than any proof")
-    if data.startswith(codecs.BOM_UTF16_BE) or data[:1] == b"\0":
-        text = _decode(data, "utf-16-be")
-    else:
-        is_wide = data.startswith(codecs.BOM_UTF16_LE) or data[1:2] == b"\0"
-        text = _decode(data, "utf-16-le" if is_wide else "utf-8")
+    text = _text(data, MAX_FILE_BYTES)
     end = "\n" if "\n" in text else "\r"
     lines = text.removeprefix("\ufeff").strip(" \t\r\n").split(end, MAX_LINES)
     text = "\n".join(line.removeprefix("\ufeff").strip(" \t\r") for line in lines) + "\n"
@@ -782,10 +838,14 @@ def verify(data: bytes, cluster_key: str, recoveries: Iterable[str] = (),
     `cluster_key` is the line that `cairn key` prints, and `recoveries` are the values SLOT:HASH
     that `cairn restore` or `cairn key recover` has printed. Get both from somebody you trust.
     `known` is this function's result for a head that you trust. It exposes retired keys."""
-    cluster_key, accepted = _trusted(cluster_key, recoveries)
+    proven = _open(data, *_trusted(cluster_key, recoveries))
+    return _under_head(proven, known) if known else proven
+
+
+def _open(data: bytes, cluster_key: str, accepted: set[str], accepts_all: bool = False) -> Proven:
     top, gap, note = _bare_text(data).partition("\n\n")
     lines = top.split("\n")
-    _need(gap and len(lines) >= 3 and lines[0] == "c2sp.org/tlog-proof@v1"
+    _need(gap and len(lines) >= 3 and lines[0] == FIRST_LINE
           and lines[1].startswith("extra ") and lines[2].startswith("index "),
           "this is not a proof file, or it is cut off")
     reader, slot = _Reader(_base64(lines[1][6:])), _number(lines[2][6:])
@@ -793,12 +853,16 @@ def verify(data: bytes, cluster_key: str, recoveries: Iterable[str] = (),
     _need(all(len(digest) == 32 for digest in path), "a line of hashes is malformed")
     _need(reader.raw(8) == b"cairnprf", "this proof was not made by cairn")
     version, kind = reader.number(1), reader.number(1)
-    _need(version == 1 and kind in (RECEIPT, HEAD, OUTCOME, ENTRIES),
+    _need(version in (1, 2) and kind in (RECEIPT, HEAD, OUTCOME, ENTRIES),
           "the proof is newer than this verifier")
-    signers = _walk(reader, cluster_key, note, accepted)
+    kept_size, kept_root, kept_path = _read_older(reader) if version == 2 else (0, None, [])
+    _need(version == 1 or kept_size, "the proof is malformed")
+    signers = _walk(reader, cluster_key, note, accepted, accepts_all)
     head, block = _open_head(note, cluster_key, signers.keys), _read_block(reader)
     _need(block.slot == slot, f"the block is at slot {block.slot}, and the proof says {slot}")
     _check_included(block, head, path)
+    if kept_root:
+        _check_continues(kept_size, kept_root, head, kept_path)
     request = _read_request(reader, block) if kind in (RECEIPT, OUTCOME) else None
     outcome, entries, changes, older = None, None, None, None
     if request and kind == OUTCOME:
@@ -809,19 +873,110 @@ def verify(data: bytes, cluster_key: str, recoveries: Iterable[str] = (),
         entries = _read_entries(statement, reader) if statement.data[1] == 2 else None
         changes = None if entries else _read_changes(statement, reader)
     elif kind == HEAD:
-        size, root, path = reader.number(8), reader.raw(32), reader.path()
-        if size or any(root) or path:
-            _check_continues(size, root, head, path)
-            older = size, root
+        size, root, path = _read_older(reader)
+        if size or root:
+            older = size, root or bytes(32)
+            _check_continues(*older, head, path)
     reader.end()
-    proven = Proven(block, request, head, outcome, entries, changes, older, signers=signers)
+    proven = Proven(block, request, head, outcome, entries, changes, older, signers=signers,
+                    after=(kept_size, kept_root))
     # Earlier keys never confirm the block of a restore, unless they copy it into a false history.
     copied = {s.name for s in signers.steps.values() if s.block.count > 1 and not s.is_accepted}
     lacked = [_slot_of(name) for name in accepted if name in copied or _lacks(proven, name)]
     later = [at for at in map(_slot_of, accepted) if at >= head.size]
-    proven = replace(proven, abandoned=min(filter(None, lacked), default=None),
-                     retired=min(later, default=None))
-    return _under_head(proven, known) if known else proven
+    return replace(proven, abandoned=min(filter(None, lacked), default=None),
+                   retired=min(later, default=None))
+
+
+def _read_older(reader: _Reader) -> tuple[int, Optional[bytes], list[bytes]]:
+    size, root, path = reader.number(8), reader.raw(32), reader.path()
+    return size, root if any(root) or path else None, path
+
+
+def _new_audit(step: _Step) -> str:
+    return ("; if your operator confirms that value, verify a new head with --accept-recovery"
+            f" {step.name}, and start a new audit after it")
+
+
+def _check_extends(proven: Proven, base: Head, accept_unlinked: Sequence[int]) -> tuple[int, ...]:
+    """Checks that the history extends the head. Returns its size if the path is missing."""
+    head, root = f"the head of {base.size} blocks", _root_at(proven, base.size)
+    _need(proven.head.size >= base.size, f"it is older than {head} that you have kept; if it is a"
+          " new proof, the cluster has lost or withholds blocks")
+    _need(root in (None, base.root),
+          f"its history excludes {head} that you have kept: somebody rewrote it")
+    size = proven.after[0]
+    _need(root or size == base.size, f"it was not made after {head}; " + (
+        f"add the proof whose head has {size} blocks" if size else "get a new proof with --after"))
+    _need(root or size in accept_unlinked, f"it has no path from {head}, as after `cairn retain"
+          " --drop-hashes`, so it can't rule out a rewritten history; to accept that, add"
+          f" --accept-unlinked {size}")
+    return () if root else (size,)
+
+
+def _continue(proven: Proven, base: Proven, accept_unlinked: Sequence[int]) -> Proven:
+    """Checks that the history extends that of `base`, whose last keys confirm all later keys."""
+    steps, before = list(proven.signers.steps.values()), list(base.signers.steps.values())[-1]
+    for step in steps:
+        _need(not step.is_closing
+              or step.block.slot <= before.block.slot and step.block.time <= before.block.time,
+              f"the cluster was restored to slot {step.block.slot - 1} since the file that you"
+              f" have kept, according to this proof{_new_audit(step)}")
+    unlinked = _check_extends(proven, base.head, accept_unlinked)
+    forged = ": it may be forged with retired keys; get a new proof with --after"
+    own = proven.signers.steps.get(before.name)
+    _need(own and own.signers == before.signers,
+          f"it lacks the keys of slot {before.block.slot}, which you trust{forged}")
+    assert base.continued
+    trusted, note, smallest = before, "", base.continued.smallest
+    for step in [step for step in steps if step.block.slot > before.block.slot]:
+        is_new_head = step.note != note
+        trusted, note = before if is_new_head else trusted, step.note
+        _need(step.previous == before.block.slot
+              and (not is_new_head or _is_majority(note, trusted.signers, trusted.signers)),
+              f"no majority of the keys of slot {trusted.block.slot} confirms the keys of slot"
+              f" {step.block.slot}" + (", as after `cairn key recover`" + _new_audit(step)
+                                       if step.is_accepted else forged))
+        before, step.is_accepted = step, False
+        if not smallest or len(step.signers) < len(smallest[1]):
+            smallest = step.block.slot, sorted(step.signers)
+    return replace(proven, continued=replace(base.continued, smallest=smallest,
+                                             unlinked=base.continued.unlinked + unlinked))
+
+
+def _verify_after(parts: Iterable[Any], cluster_key: str, kept: Proven, accepted: set[str],
+                  known: Optional[Proven], accept_unlinked: Sequence[int]) -> list[Any]:
+    """Returns a proof or an error for each part, which is bytes or an error."""
+    def check(proven: Proven) -> Proven:
+        sizes = proven.after[0], (proven.older or (0,))[0], proven.head.size, kept.head.size
+        proven = _continue(proven, next(filter(None, map(bases.get, sizes))), accept_unlinked)
+        bases.setdefault(proven.head.size, proven)
+        return _under_head(proven, known) if known else proven
+
+    first = Continuation(kept, (kept.signers.last, sorted(kept.signers.keys)))
+    bases = {kept.head.size: replace(kept, continued=first)}
+    # The proof's own recoveries only lead through it. _continue() does not rely on them.
+    results = [_attempt(_open, part, cluster_key, accepted, True) for part in parts]
+    for *_, i in sorted((proven.head.size, proven.after[0], i) for i, proven in enumerate(results)
+                        if isinstance(proven, Proven)):
+        results[i] = _attempt(check, results[i])
+    return results
+
+
+def verify_after(files: Iterable[bytes], cluster_key: str, after: bytes,
+                 recoveries: Iterable[str] = (), known: Optional[Proven] = None,
+                 accept_unlinked: Sequence[int] = ()) -> list[Proven]:
+    """Returns what each part of the files proves, or raises ProofError.
+
+    `after` is a head or proof that you have verified earlier. Each part must continue its history
+    and its keys, directly or through other parts. Pass the result to demand()."""
+    cluster_key, accepted = _trusted(cluster_key, recoveries)
+    kept = _open(split_parts(after)[-1], cluster_key, set(), True)
+    parts = (part for file in files for part in split_parts(file))
+    results = _verify_after(parts, cluster_key, kept, accepted, known, accept_unlinked)
+    for error in (result for result in results if isinstance(result, Exception)):
+        raise error
+    return results
 
 
 def _check_current(proven: Proven, may_be_retired: bool = False) -> None:
@@ -853,24 +1008,27 @@ def _missing(start: Any) -> str:
     return f"the part that begins at {where} is missing"
 
 
-def _flaw(parts: Sequence[Any]) -> Optional[str]:
+def _flaw(parts: Sequence[Any], is_audit: bool = False) -> Optional[str]:
     """Returns the reason why sorted parts do not add up to their range, if there is one."""
-    low, high = parts[0].revision, parts[-1].revision
-    if low != high:
-        return f"the parts are of different revisions, {low} and {high}"
+    pairs = [(a, b) for a, b in zip(parts, parts[1:]) if a.next] if is_audit else None
+    for low, high in [(parts[0], parts[-1])] if pairs is None else pairs:
+        if low.revision != high.revision:
+            return f"the parts are of different revisions, {low.revision} and {high.revision}"
     if isinstance(parts[0], Changes) and parts[0].begin[1]:
         return _missing(parts[0].begin)
     for before, part in zip(parts, parts[1:]):
-        if not before.next or _start(part) < before.next:
+        expected = before.next or is_audit and (max(before.revision + 1, part.begin[0]), 0)
+        if not expected or _start(part) < expected:
             return "the parts overlap, or one is given twice"
-        if _start(part) != before.next:
-            return _missing(before.next)
+        if _start(part) != expected:
+            return _missing(expected)
     return _missing(parts[-1].next) if parts[-1].next else None
 
 
 def group_parts(proofs: Sequence[Proven]) -> list[list[int]]:
     """Returns the indexes of the proofs that get one verdict: the parts of a range in their order,
-    or a proof by itself. Pass each group to demand(), which checks that no part is missing."""
+    all changes of a range in an audit, or a proof by itself. Pass each group to demand(), which
+    checks that no part is missing."""
     stated: list[Any] = [proven.entries or proven.changes for proven in proofs]
     families: dict[object, list[int]] = {}
     for i, part in enumerate(stated):
@@ -878,6 +1036,10 @@ def group_parts(proofs: Sequence[Proven]) -> list[list[int]]:
             families.setdefault((proofs[i].changes and part.start, part.end), []).append(i)
     groups = []
     for family in families.values():
+        if all(proofs[i].continued and proofs[i].changes for i in family):
+            groups.append(sorted(family, key=lambda i: (stated[i].begin, stated[i].revision,
+                                                        proofs[i].head.size)))
+            continue
         lowest = min((stated[i].next for i in family if stated[i].next), default=None)
         parts = [i for i in family if stated[i].next or lowest and _start(stated[i]) >= lowest]
         parts.sort(key=lambda i: (stated[i].revision, _start(stated[i])))
@@ -887,40 +1049,100 @@ def group_parts(proofs: Sequence[Proven]) -> list[list[int]]:
     return sorted(groups + [[i] for i in set(range(len(proofs))).difference(*groups)], key=min)
 
 
-def _check_append_only(changes: Changes) -> None:
-    _need(changes.begin == (1, 0),
-          f"the proof begins at revision {changes.begin[0]}, so it does not show earlier changes")
-    written = set()
-    for event in changes.items:
-        if not event.digest or event.key in written:
-            how = "overwritten" if event.digest else "deleted"
-            raise ProofError(f"the key {_key(event.key)} was {how} at revision {event.revision}")
-        written.add(event.key)
+def _ordered(parts: Sequence[Proven]) -> list[Proven]:
+    """Sorts the parts of one range, and checks that no part between them is missing."""
+    groups = group_parts(parts)
+    _need(len(groups) == 1, "the files are not the parts of one proof")
+    parts = [parts[i] for i in groups[0]]
+    is_audit = all(part.continued and part.changes for part in parts)
+    flaw = len(parts) > 1 and _flaw([part.entries or part.changes for part in parts], is_audit)
+    _need(not flaw, str(flaw))
+    # Two proofs may both extend the kept head and still exclude each other.
+    for head, part in zip((part.head for part in parts), parts[1:]):
+        root = _root_at(part, head.size)
+        _need(not part.continued or (root == head.root if root else part.after[0] == head.size),
+              f"a part was not made after the part before it, whose head has {head.size} blocks")
+    return parts
+
+
+def _last_proof(parts: list[Proven]) -> list[Proven]:
+    ends = [i + 1 for i, part in enumerate(parts[:-1]) if part.changes and not part.changes.next]
+    return parts[max(ends, default=0):]
+
+
+def _gaps(parts: Sequence[Proven]) -> list[tuple[int, int]]:
+    """Returns the revisions that an audit skips between two proofs, or after its kept file."""
+    if not (parts[0].continued and parts[0].changes):
+        return []
+    spans: list[Any] = [parts[0].continued.kept.changes, *(part.changes for part in parts)]
+    ends = [(a.next[0] if a.next else a.revision + 1, b.begin[0]) for a, b in zip(spans, spans[1:])
+            if a and (a.start, a.end) == (b.start, b.end)]
+    return [(end, begin - 1) for end, begin in ends if end < begin]
+
+
+def _accept(gap: tuple[int, int], accepted: Sequence[tuple[int, int]], text: str) -> str:
+    _need(any(first <= gap[0] and gap[1] <= last for first, last in accepted), text.format(*gap)
+          + "; add their proof, or if they are pruned, --accept-gap {}-{}".format(*gap))
+    return text.format(*gap)
+
+
+def rewrites(changes: Changes) -> list[Event]:
+    """Returns all deletes, and all puts of keys that an earlier event has."""
+    first = {event.key: event for event in reversed(changes.items)}
+    return [event for event in changes.items if not event.digest or first[event.key] is not event]
+
+
+def _check_append_only(changes: Changes, accepted: set[tuple[int, bytes]],
+                       gaps: Sequence[tuple[int, int]]) -> list[str]:
+    if (first := changes.begin[0]) > 1:
+        _accept((1, first - 1), gaps,
+                f"the proof begins at revision {first}, so it does not show earlier changes")
+    events = rewrites(changes)
+    findings = "".join(f"the key {_key(event.key)} was"
+                       f" {'overwritten' if event.digest else 'deleted'} at revision"
+                       f" {event.revision}\n"
+                       for event in events if (event.revision, event.key) not in accepted)
+    _need(not findings, f"{findings}to accept a known change, add --accept-change REVISION:KEY")
     _need(not changes.skipped_after,
           f"the proof lists no overwrite or delete{RESTORED}{changes.skipped_after}")
+    return [f"accepted overwrites and deletes: {len(events)}"] if events else []
+
+
+def _joined(parts: list[Proven]) -> Proven:
+    stated: list[Any] = [part.entries or part.changes for part in parts]
+    first, last = parts[0], _last_proof(parts)
+    whole = replace(stated[0], next=stated[-1].next, items=[x for p in stated for x in p.items],
+                    revision=stated[-1].revision,
+                    head_revision=min(part.head_revision for part in stated[-len(last):]))
+    if first.changes:
+        skipped = (part.skipped_after for part in stated if part.skipped_after)
+        whole = replace(whole, skipped_after=next(skipped, 0))
+    return replace(first, entries=first.entries and whole, changes=first.changes and whole,
+                   abandoned=min((p.abandoned for p in parts if p.abandoned), default=None),
+                   retired=min((p.retired for p in last if p.retired), default=None),
+                   continued=parts[-1].continued, is_older=any(p.is_older for p in last),
+                   is_untied=any(p.is_untied for p in last),
+                   is_unconfirmed=any(p.is_unconfirmed for p in last))
 
 
 def demand(parts: Sequence[Proven], *, newest: bool = False, prefix: Optional[bytes] = None,
-           absent: Sequence[bytes] = (), append_only: bool = False) -> Proven:
+           absent: Sequence[bytes] = (), append_only: bool = False,
+           accept_changes: Iterable[tuple[int, bytes]] = (),
+           accept_gaps: Sequence[tuple[int, int]] = ()) -> Proven:
     """Joins one proof, or all parts of one range in any order, and checks the demands, which are
     the command's options. Returns the joined proof, or raises ProofError."""
-    groups = group_parts(parts)
-    _need(len(groups) == 1, "the files are not the parts of one proof")
-    stated: list[Any] = [parts[i].entries or parts[i].changes for i in groups[0]]
-    proven, whole = parts[groups[0][0]], stated[0]
+    parts = _ordered(parts)
+    proven = _joined(parts) if len(parts) > 1 else parts[0]
+    whole: Any = proven.entries or proven.changes
     _applies(proven.entries or not absent, "--absent", "a proof of entries")
     _applies(proven.changes or not append_only, "--append-only", "a proof of changes")
     _applies(whole or not newest and prefix is None, "--newest or --prefix", "entries or changes")
-    flaw = whole and _flaw(stated)
-    _need(not flaw or len(parts) == 1 and not append_only, str(flaw))
-    if len(parts) > 1:
-        whole = replace(whole, next=stated[-1].next, items=[x for p in stated for x in p.items],
-                        head_revision=min(part.head_revision for part in stated))
-        proven = replace(proven, entries=proven.entries and whole, changes=proven.changes and whole,
-                         abandoned=min((p.abandoned for p in parts if p.abandoned), default=None),
-                         retired=min((p.retired for p in parts if p.retired), default=None))
+    flaw = whole and _flaw([whole])
+    _need(not flaw or not append_only, str(flaw))
     if newest:
         _check_current(proven)
+        _need(not proven.is_unconfirmed, "no majority of the known head's keys confirms its keys:"
+              " it may be forged with retired keys; get a new proof with --after")
         _need(whole.revision == whole.head_revision, f"the proof is for revision {whole.revision},"
               f" and its head has revision {whole.head_revision}")
     if prefix is not None:
@@ -932,9 +1154,10 @@ def demand(parts: Sequence[Proven], *, newest: bool = False, prefix: Optional[by
         with contextlib.suppress(NotFound):
             proven.digest_of(key)
             raise ProofError(f"the key {_key(key)} exists at revision {whole.revision}")
-    if append_only:
-        _check_append_only(whole)
-    return proven
+    accepted = [_accept(gap, accept_gaps, "no proof shows the revisions {} to {}")
+                for gap in _gaps(parts)]
+    accepted += _check_append_only(whole, set(accept_changes), accept_gaps) if append_only else []
+    return replace(proven, accepted=tuple(accepted))
 
 
 def _time_text(micros: int) -> str:
@@ -1022,7 +1245,26 @@ def verdict(proven: Proven, parts: int = 1) -> str:
         text += f", only from revision {proven.changes.begin[0]} on"
     text += f", in {parts} parts" if parts > 1 else ""
     restored = proven.changes and proven.changes.skipped_after
-    return text + (f"{RESTORED}{restored}" if restored else "")
+    unlinked = proven.continued.unlinked if proven.continued else ()
+    return "; ".join(filter(None, [
+        text + (f"{RESTORED}{restored}" if restored else ""),
+        f"its keys were retired at slot {proven.retired}" if proven.retired else "",
+        "it is older than the known head" if proven.is_older else "",
+        "it is not tied to the known head" if proven.is_untied else "",
+        "no majority of the known head's keys confirms its keys" if proven.is_unconfirmed else "",
+        *(f"it is not tied to the head of {size} blocks" for size in unlinked), *proven.accepted]))
+
+
+def continuation_text(continued: Continuation) -> str:
+    """Names the keys whose majority could have lied."""
+    def signers(slot: int, nodes: list[int]) -> str:
+        others = ", ".join(map(str, nodes[:-1]))
+        return f"{f'nodes {others} and' if others else 'node'} {nodes[-1]} at slot {slot}"
+
+    text = (f"the head of {continued.kept.head.size} blocks, trusting a majority of"
+            f" {signers(*continued.first)}")
+    later = continued.smallest and signers(*continued.smallest)
+    return text + (f" and of each later list; the smallest has {later}" if later else "")
 
 
 def describe(proven: Proven) -> list[tuple[str, str]]:
@@ -1044,7 +1286,11 @@ def describe(proven: Proven) -> list[tuple[str, str]]:
 def _read(path: str, most: int) -> bytes:
     try:
         with open(path, "rb") as file:
-            return file.read(most + 1)
+            data = file.read(min(most, MAX_FILE_BYTES) + 1)
+            # Only a file with several parts may be larger.
+            has_more = most >= len(data) > MAX_FILE_BYTES and data.replace(b"\0", b"").count(
+                FIRST_LINE.encode()) > 1
+            return data + (file.read(most + 1 - len(data)) if has_more else b"")
     except OSError as error:
         raise UsageError(f"can't read {quote(os.fsencode(path))}: {error.strerror}") from None
 
@@ -1088,14 +1334,19 @@ def _find_write(proven: Proven, key: Optional[bytes]) -> Optional[bytes]:
     return None if request.op == DELETE else request.digest
 
 
+def _check_age(max_age: int, proven: Proven) -> None:
+    _check_current(proven, may_be_retired=proven.retired_time is not None)
+    # Retired keys can sign any date.
+    signed, now = min(proven.head.time, proven.retired_time or proven.head.time), int(time.time())
+    _need(signed + max_age >= now,
+          f"its head was signed {_time_text(signed * 10**6)}, which is too long ago")
+    _need(proven.head.time <= now + max(max_age, CLOCK_SKEW),
+          f"its head was signed {_time_text(proven.head.time * 10**6)}, which is in the future;"
+          " check the clocks of this machine and of the nodes")
+
+
 def _check_file(options: argparse.Namespace, proven: Proven) -> None:
     _need(options.slot in (None, proven.block.slot), f"the proof is for slot {proven.block.slot}")
-    if options.max_age is not None:
-        _check_current(proven, may_be_retired=proven.retired_time is not None)
-        # Retired keys can sign any date.
-        signed = min(proven.head.time, proven.retired_time or proven.head.time)
-        _need(signed + options.max_age >= int(time.time()),
-              f"its head was signed {_time_text(signed * 10**6)}, which is too long ago")
     if options.witness is not None:
         _check_witness(options.witness, proven.head)
     if options.author is not None:
@@ -1106,11 +1357,14 @@ def _check_file(options: argparse.Namespace, proven: Proven) -> None:
 
 
 def _check_demands(options: argparse.Namespace, parts: list[Proven]) -> Proven:
-    demand(parts)  # A missing part is reported before any demand.
+    parts = _ordered(parts)  # A missing part is reported before any demand.
+    for part in _last_proof(parts) if options.max_age is not None else ():
+        _check_age(options.max_age, part)
     for part in parts:
         _check_file(options, part)
     proven = demand(parts, newest=options.newest, prefix=options.prefix, absent=options.absent,
-                    append_only=options.append_only)
+                    append_only=options.append_only, accept_changes=options.accept_change,
+                    accept_gaps=options.accept_gap)
     if (options.key, options.value) == (None, None):
         return proven
     digest = _find_write(proven, options.key)
@@ -1161,7 +1415,10 @@ def _changes_json(changes: Changes) -> dict[str, Any]:
 
 
 def _proven_json(proven: Proven) -> dict[str, Any]:
-    block, request, head = proven.block, proven.request, proven.head
+    def signers(listed: Optional[tuple[int, list[int]]]) -> Any:
+        return listed and {"slot": listed[0], "nodes": listed[1]}
+
+    block, request, head, after = proven.block, proven.request, proven.head, proven.continued
     return {
         "slot": block.slot, "index": request.index if request else None,
         "block": block.hash.hex(), "time": block.time,
@@ -1175,6 +1432,8 @@ def _proven_json(proven: Proven) -> dict[str, Any]:
         "entries": proven.entries and _entries_json(proven.entries),
         "changes": proven.changes and _changes_json(proven.changes),
         "abandoned": proven.abandoned, "retired": proven.retired, "lines": describe(proven),
+        "after": after and {"size": after.kept.head.size, "list": signers(after.first),
+                            "smallest": signers(after.smallest), "unlinked": after.unlinked},
         "size": head.size, "members": head.members,
         "signers": [{"node": node, "time": at * 10**6} for node, at in sorted(head.signed.items())]}
 
@@ -1183,9 +1442,10 @@ _FAILURES = {UsageError: (2, "usage"), NotFound: (3, "not_found"), ProofError: (
 
 
 def _attempt(function: Any, *arguments: Any) -> Any:
-    """Returns the result, or a copy of the error: its traceback would keep the file in memory."""
+    """Returns the result, or a copy of the error: its traceback would keep the file in memory.
+    An error in place of the first argument is passed on."""
     try:
-        return function(*arguments)
+        return arguments[0] if isinstance(arguments[0], Exception) else function(*arguments)
     except (UsageError, NotFound, ProofError) as error:
         return type(error)(str(error))
 
@@ -1197,48 +1457,73 @@ def _name(path: str) -> str:
 def _fail(options: argparse.Namespace, path: str, error: Exception, is_first: bool = True) -> int:
     code, kind = _FAILURES[type(error)]
     if options.json:
-        print(json.dumps({"file": path, "ok": False, "error": kind, "message": str(error)}))
+        # The list of overwrites can be long, so only the first part of a group has all of it.
+        message = str(error) if is_first else str(error)[:str(error).find("\n") + 1 or None].strip()
+        print(json.dumps({"file": path, "ok": False, "error": kind, "message": message}))
     elif is_first:
         print(f"cairn_verify.py: {_name(path)}: {error}", file=sys.stderr)
     return code
 
 
-def _judge(options: argparse.Namespace, opened: list[Any]) -> int:
-    """Prints the verdicts, and returns the exit code. `opened` has each file's proof or error."""
+def _judge(options: argparse.Namespace, paths: list[str], opened: list[Any]) -> int:
+    """Prints the verdicts, and returns the exit code. `opened` has each part's proof or error."""
     valid = [i for i, proven in enumerate(opened) if isinstance(proven, Proven)]
     results, codes = {}, []
     for group in group_parts([opened[i] for i in valid]):
         group = [valid[i] for i in group]
         result = _attempt(_check_demands, options, [opened[i] for i in group])
         results.update(dict.fromkeys(group, (group, result)))
-    for i, path in enumerate(options.files):
+    for i, path in enumerate(paths):
         group, result = results.get(i, ([i], opened[i]))
         if isinstance(result, Exception):
             codes.append(_fail(options, path, result, i == group[0]))
         elif options.json:
             print(json.dumps({"file": path, "ok": True, "error": None, "parts": len(group),
+                              "verdict": verdict(result, len(group)) if i == group[0] else None,
                               **_proven_json(opened[i])}))
         elif i == group[0]:
             print(_name(path), verdict(result, len(group)))
+            if result.continued:
+                print(f"  after    {continuation_text(result.continued)}")
             for part in group:
-                title = [("part", _name(options.files[part]))] if len(group) > 1 else []
+                title = [("part", _name(paths[part]))] if len(group) > 1 else []
                 for label, line in title + describe(opened[part]):
                     print(f"  {label:9}{line}")
     return codes[0] if codes else 0
 
 
 def _run(options: argparse.Namespace) -> int:
-    def load(path: str, known: Optional[Proven] = None) -> Proven:
-        cluster_key, recoveries = options.cluster_key, options.accept_recovery
-        proven = verify(_read(path, MAX_FILE_BYTES), cluster_key, recoveries, known)
+    def read(path: str) -> list[bytes]:
+        return split_parts(_read(path, MAX_AUDIT_BYTES))
+
+    def load(data: bytes, known: Optional[Proven] = None) -> Proven:
+        proven = verify(data, options.cluster_key, options.accept_recovery, known)
         if known and options.continues:
             compare_heads(known, proven)
         return proven
 
-    head = None if options.head is None else _attempt(load, options.head)
-    if isinstance(head, Exception):
-        return _fail(options, f"--head {options.head}", head)
-    return _judge(options, [_attempt(load, path, head) for path in options.files])
+    def load_kept(path: str) -> Proven:
+        return _open(read(path)[-1], _trusted(options.cluster_key, options.accept_recovery)[0],
+                     set(), True)
+
+    def parts() -> Iterable[Any]:
+        for path in options.files:
+            found = _attempt(read, path)
+            for part in found if isinstance(found, list) else [found]:
+                paths.append(path)
+                yield part
+
+    head = None if options.head is None else _attempt(lambda f: load(read(f)[-1]), options.head)
+    kept = None if options.after is None else _attempt(load_kept, options.after)
+    for name, file in ((f"--head {options.head}", head), (f"--after {options.after}", kept)):
+        if isinstance(file, Exception):
+            return _fail(options, name, file)
+    paths: list[str] = []
+    if not kept:
+        return _judge(options, paths, [_attempt(load, part, head) for part in parts()])
+    key, accepted = _trusted(options.cluster_key, options.accept_recovery)
+    return _judge(options, paths,
+                  _verify_after(parts(), key, kept, accepted, head, options.accept_unlinked))
 
 
 class _Once(argparse.Action):
@@ -1255,6 +1540,16 @@ def _seconds(text: str) -> int:
     return int(found[1]) * {"m": 60, "h": 3600, "d": 86400}.get(found[2], 1)
 
 
+def _change(text: str) -> tuple[int, bytes]:
+    revision, key = text.split(":", 1)
+    return int(revision), os.fsencode(key)
+
+
+def _gap(text: str) -> tuple[int, int]:
+    first, last = map(int, text.split("-"))
+    return first, last
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description="Verifies cairn's proofs offline.")
     add = parser.add_argument
@@ -1266,6 +1561,14 @@ def main() -> int:
     once = functools.partial(add, action=_Once)
     once("--head", metavar="FILE", help="a head that you trust; it exposes retired keys")
     add("--continues", action="store_true", help="the file must be a head that continues --head")
+    once("--after", metavar="FILE", help="a head or proof that you have verified; the proofs must"
+         " continue its history and keys")
+    add("--accept-unlinked", type=int, metavar="SIZE", action="append", default=[],
+        help="accept that dropped hashes leave no path from the head of this size")
+    add("--accept-gap", type=_gap, metavar="FIRST-LAST", action="append", default=[],
+        help="accept that no proof shows these revisions")
+    add("--accept-change", type=_change, metavar="REVISION:KEY", action="append", default=[],
+        help="accept this overwrite or delete")
     once("--key", type=os.fsencode,
          help="the proof must show this key; exit code 3 if it shows no change, or no key")
     once("--value", metavar="FILE", help="the key must have the value in this file")
@@ -1285,6 +1588,11 @@ def main() -> int:
         parser.error("--value and --absent must not be empty")
     if options.continues and options.head is None:
         parser.error("--continues needs --head")
+    if options.continues and options.after is not None:
+        parser.error("--after includes the check of --continues, so give only --after")
+    if options.accept_unlinked and not options.after or (options.accept_change
+                                                         and not options.append_only):
+        parser.error("--accept-unlinked needs --after, and --accept-change needs --append-only")
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")
     return _run(options)

@@ -4,7 +4,7 @@
 //   const proven = await verify(bytes, 'cairn/…');   // throws ProofError
 //   await demand([proven], { prefix: 'audit/', appendOnly: true });
 //
-// The format is defined in cairn's src/core/chain/proof.h and statement.h, and the rules in proof_check.h.
+// The format is defined in cairn's src/core/chain/proof.h and statement.h, and the rules in proof_check.h and audit.h.
 // Slots, sizes and times are BigInts; keys, values and hashes are Uint8Arrays.
 
 /* global globalThis */
@@ -12,6 +12,8 @@
 const MAX_PROOF_BYTES = 8 << 20;
 /** UTF-16 takes two bytes for one. */
 export const MAX_FILE_BYTES = 2 * MAX_PROOF_BYTES;
+/** Of a file with several parts. */
+export const MAX_AUDIT_BYTES = 256 << 20;
 const MAX_LINES = 1 << 16;
 const MAX_LEGS = 20000;
 const MAX_SIGNATURE_BYTES = 256 << 10;
@@ -22,8 +24,10 @@ const MAX_TXN_DEPTH = 128;
 const MAX_NODES = 9;
 const MAX_STATED_ITEMS = 10000;
 const QUOTED_BYTES = 200;
+const CLOCK_SKEW_SECONDS = 300n;
 const VISIBLE = /^[^\p{C}\p{Z}\p{Default_Ignorable_Code_Point}\u2800\ufffc]$/u;
 const RESTORED = ', but a restore may have lost changes after revision ';
+const UNCONFIRMED = "no majority of the known head's keys confirms its keys";
 const CAVEAT = 'this receipt shows that the request was decided, not that it took effect';
 
 const [RECEIPT, HEAD, OUTCOME, ENTRIES] = [1, 3, 4, 5];
@@ -37,6 +41,7 @@ const WEAK_KEYS = new Set(['00'.repeat(32), `01${'00'.repeat(31)}`,
   ...['ec', 'ed', 'ee'].map((low) => `${low}${'ff'.repeat(30)}7f`),
   'c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a',
   '26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05']);
+const hasSmallOrder = (point) => WEAK_KEYS.has(hex([...point.subarray(0, 31), point[31] & 0x7f]));
 
 /** The file does not hold. `recovery` is a SLOT:HASH that the user may have to accept. */
 export class ProofError extends Error {
@@ -66,6 +71,7 @@ const [encoder, decoder] = [new TextEncoder(), new TextDecoder('utf-8', { ignore
 const utf8 = (text) => encoder.encode(text);
 const bytesOf = (data) => (typeof data === 'string' ? utf8(data) : new Uint8Array(data));
 const lowest = (numbers) => numbers.reduce((a, b) => (a !== null && a < b ? a : b), null);
+const highest = (a, b) => (a < b ? b : a);
 
 /** Compares two keys, or two positions among changes. */
 function compare(a, b) {
@@ -399,7 +405,7 @@ class Signers {
     this.regrouped = this.regrouped || step.replacesAll;
     const keys = [...this.keys.values()];
     need(new Set(keys.map(hex)).size === keys.length, 'two nodes have the same key');
-    need(!keys.some((key) => WEAK_KEYS.has(hex([...key.subarray(0, 31), key[31] & 0x7f]))), 'a node has a key with which anybody can sign');
+    need(!keys.some(hasSmallOrder), 'a node has a key with which anybody can sign');
   }
 }
 
@@ -413,7 +419,8 @@ function splitAtGap(text, message) {
 async function isSigned(key, message, signature) {
   const crypto = await subtle();
   try {
-    return await crypto.verify('Ed25519', await crypto.importKey('raw', key, 'Ed25519', false, ['verify']), signature, utf8(message));
+    // As in libsodium, the signature's point must not have small order.
+    return !hasSmallOrder(signature) && await crypto.verify('Ed25519', await crypto.importKey('raw', key, 'Ed25519', false, ['verify']), signature, utf8(message));
   } catch (error) {
     if (error.name === 'NotSupportedError') {
       throw new Error('This browser cannot verify Ed25519 signatures: use a newer one, or cairn_verify.py.');
@@ -428,7 +435,8 @@ async function openHead(note, clusterKey, keys) {
   need(utf8(tail).length < MAX_SIGNATURE_BYTES, 'a head is too long');
   const lines = tail.split('\n');
   need(lines.pop() === '', 'a head is cut off');
-  const signatures = [...new Set(lines)].map((line) => {
+  // A node's last signature counts, so repeated lines keep their last position.
+  const signatures = [...new Set(lines.reverse())].reverse().map((line) => {
     const found = /^\u2014 ([^ ]*) (.*)$/s.exec(line);
     need(found, 'a line under a head is not a signature');
     return { by: found[1], payload: base64(found[2]) };
@@ -458,7 +466,7 @@ const unconfirmed = (step) => new ProofError(`the block at slot ${step.block.slo
   + ` operator, accept the recovery ${step.name}`, step.name);
 
 /** Follows the changes of signers from the cluster key, and returns those of the last head. */
-async function walk(reader, clusterKey, lastNote, accepted) {
+async function walk(reader, clusterKey, lastNote, accepted, acceptsAll) {
   const legs = reader.u32();
   need(legs > 0 && legs <= MAX_LEGS, 'the proof has no list of signers');
   const signers = new Signers();
@@ -475,15 +483,14 @@ async function walk(reader, clusterKey, lastNote, accepted) {
     if (!before) {
       need(count > 0 && clusterKey === `cairn/${hex(steps[0].block.hash)}`,
         'the proof does not begin with the block of the cluster key: it belongs to another cluster');
-      if (steps[1]?.isRenewal && !accepted.has(steps[1].name)) {
-        throw unconfirmed(steps[1]);
-      }
       signers.take(steps[given++]);
     }
     let candidate = steps[given];
-    if (candidate && accepted.has(candidate.name)) {
+    if (candidate && (accepted.has(candidate.name) || (acceptsAll && signers.isRecovery(candidate)))) {
       signers.take(steps[given++], true);
       candidate = null;
+    } else if (candidate?.isRenewal && !before) {
+      throw unconfirmed(candidate);
     }
     const head = await openHead(note || lastNote, clusterKey, signers.keys).catch((error) => {
       throw error instanceof ProofError && candidate && signers.isRecovery(candidate) ? unconfirmed(candidate) : error;
@@ -591,20 +598,24 @@ function lacks({ head, signers }, name) {
   return slot < head.size && !signers.steps.has(name) && !signers.gaps.some(({ after, last }) => after < slot && slot <= last);
 }
 
+const rootAt = ({ head, older, after }, size) => [head, older, after].find((each) => each?.size === size)?.root;
+
 /** Whether the larger head continues the smaller one. Undefined if the files do not show that. */
 function continues(one, other) {
   const [{ head }, newer] = bySize(one, other);
-  const then = [newer.head, newer.older].find((each) => each?.size === head.size);
-  return then && same(then.root, head.root);
+  const root = rootAt(newer, head.size);
+  return root && same(root, head.root);
 }
 
-/** Whether `keys`, the signers before the slot `end`, confirm the proof or its later keys. */
-async function isConfirmed({ head, signers }, keys, end) {
-  const signed = (note, listed) => openHead(note, note.split('\n', 1)[0], listed).then(
-    (opened) => commonNodes(listed, keys).filter((node) => opened.signed.has(node)).length > listed.size >> 1, () => false);
+/** Whether those of the listed keys that are also in `keys` are a majority under the head. */
+const isMajority = (note, listed, keys) => openHead(note, note.split('\n', 1)[0], listed).then(
+  (opened) => commonNodes(listed, keys).filter((node) => opened.signed.has(node)).length > listed.size >> 1, () => false);
+
+/** Whether `keys`, the signers before the slot `end`, confirm the proof or its later keys: by their own majority, and by that of an earlier list. */
+async function confirmations({ head, signers }, keys, end) {
   const later = [...signers.steps.values()].find(({ block }) => block.slot >= end);
-  return later ? await signed(later.note, keys) || signed(later.note, later.openers)
-    : commonNodes(signers.ofStatement ?? keys, keys).length > keys.size >> 1 && signed(head.note, keys);
+  return later ? [await isMajority(later.note, keys, keys), await isMajority(later.note, later.openers, keys)]
+    : [commonNodes(signers.ofStatement ?? keys, keys).length > keys.size >> 1 && await isMajority(head.note, keys, keys), false];
 }
 
 /** Checks a proof against a trusted head, and notes whether it is abandoned or retired. */
@@ -616,18 +627,22 @@ async function underHead(proven, known) {
   const abandoned = cut && !(foreign?.time > cut.time) ? cut.slot : proven.abandoned;
   need(cut || own.some((step) => step.isClosing && lacks(known, step.name)) || continues(proven, known) !== false,
     `its history excludes the head of ${known.head.size} blocks that you know: somebody rewrote the history`);
+  const related = { ...proven, abandoned, isOlder: proven.head.size < known.head.size, isUntied: !continues(proven, known) };
   if (foreign) {
-    return { ...proven, abandoned };
+    return related;
   }
   const [end, { size }, { keys }] = [cut?.slot ?? known.head.size, proven.head, proven.signers];
   const last = steps.findLast(({ block }) => block.slot < end && block.slot < size);
   const isBeforeGap = known.signers.gaps.some(({ after }) => after === last.block.slot);
-  need(!own.some((step) => step.block.slot < end && lacks(known, step.name)) && (isBeforeGap || await isConfirmed(proven, last.signers, end)),
+  const [byMajority, byEarlierList] = isBeforeGap ? [true] : await confirmations(proven, last.signers, end);
+  need(!own.some((step) => step.block.slot < end && lacks(known, step.name)) && (byMajority || byEarlierList),
     `the head that you know shows that the keys were replaced at slot ${last.block.slot}, and no majority of the new keys`
     + ' confirms this proof: it may be forged with retired keys');
   const change = steps.find(({ block, signers }) => block.slot >= size
     && commonNodes(signers, keys).length < Math.max(signers.size, keys.size))?.block;
-  return { ...proven, abandoned, ...(change && { retired: change.slot, retiredTime: proven.retired ? null : change.time / 1000000n }) };
+  need(!change || cut || proven.block.time <= change.time,
+    `its block is dated after its keys were retired at slot ${change?.slot}: it is forged with retired keys`);
+  return { ...related, isUnconfirmed: !byMajority, ...(change && { retired: change.slot, retiredTime: proven.retired ? null : change.time / 1000000n }) };
 }
 
 /** Removes a byte order mark, and spaces and line ends at both ends. */
@@ -642,11 +657,26 @@ function trim(text) {
   return text.slice(begin, end);
 }
 
-/** Removes what mail programs and editors add around lines, where a proof has nothing. */
-function bareText(bytes) {
+function textOf(file, most) {
+  need(!((file?.byteLength ?? file?.length) > most), 'the file is larger than any proof');
+  const bytes = bytesOf(file);
   const mark = hex(bytes.subarray(0, 2));
   const isLittle = mark === 'fffe' || bytes[1] === 0;
-  const text = decode(bytes, mark === 'feff' || bytes[0] === 0 ? 'utf-16be' : isLittle ? 'utf-16le' : 'utf-8');
+  return decode(bytes, mark === 'feff' || bytes[0] === 0 ? 'utf-16be' : isLittle ? 'utf-16le' : 'utf-8');
+}
+
+/** Returns the proofs in a file. A file that was made with --after may have several. */
+export function splitParts(file) {
+  const text = textOf(file, MAX_AUDIT_BYTES).trimStart();
+  // No proof is as short as 512 bytes, so the limit only bounds the parts of a damaged file.
+  const most = (text.length >> 9) + 2;
+  const parts = text.split(/(?<=[\r\n])(?=\ufeff?[ \t]*c2sp\.org\/tlog-proof@v1[ \t]*[\r\n])/, most + 1);
+  need(parts.length <= most, 'this is not a proof file, or it is cut off');
+  return parts.length > 1 ? parts : [file];
+}
+
+/** Removes what mail programs and editors add around lines, where a proof has nothing. */
+function bareText(text) {
   const lines = trim(text).split(text.includes('\n') ? '\n' : '\r', MAX_LINES + 1);
   const bare = `${lines.map(trim).join('\n')}\n`;
   need(lines.length <= MAX_LINES && utf8(bare).length <= MAX_PROOF_BYTES, 'the file is larger than any proof');
@@ -676,6 +706,16 @@ function bareText(bytes) {
  * @param {object} known This function's result for a head that you trust. It exposes retired keys.
  */
 export async function verify(file, clusterKey, recoveries = [], known = null) {
+  const proven = await open(file, clusterKey, recoveries);
+  return known ? underHead(proven, known) : proven;
+}
+
+function readOlder(reader) {
+  const [size, root, path] = [reader.u64(), reader.raw(32), reader.path()];
+  return { size, root, path, isShown: root.some(Boolean) || path.length > 0 };
+}
+
+async function open(file, clusterKey, recoveries, acceptsAll = false) {
   const [key, ...names] = [clusterKey ?? '', ...recoveries].map(trim);
   if (!/^cairn\/[0-9a-f]{64}$/.test(key)) {
     throw new TypeError('Give the cluster key: the line cairn/… that `cairn key` prints.');
@@ -683,18 +723,19 @@ export async function verify(file, clusterKey, recoveries = [], known = null) {
   if (!names.every((name) => /^[0-9]+:[0-9a-f]{64}$/i.test(name))) {
     throw new TypeError('A recovery is written SLOT:HASH, as `cairn restore` prints it.');
   }
-  need(!((file?.byteLength ?? file?.length) > MAX_FILE_BYTES), 'the file is larger than any proof');
   const notProof = 'this is not a proof file, or it is cut off';
-  const [top, note] = splitAtGap(bareText(bytesOf(file)), notProof);
+  const [top, note] = splitAtGap(bareText(textOf(file, MAX_FILE_BYTES)), notProof);
   const [first, extra, index, ...hashes] = top.split('\n');
   need(first === 'c2sp.org/tlog-proof@v1' && extra?.startsWith('extra ') && index?.startsWith('index '), notProof);
   const [reader, slot, path] = [new Reader(base64(extra.slice(6))), number(index.slice(6)), hashes.map(base64)];
   need(path.every((hash) => hash.length === 32), 'a line of hashes is malformed');
   need(same(reader.raw(8), utf8('cairnprf')), 'this proof was not made by cairn');
   const [version, kind] = [reader.u8(), reader.u8()];
-  need(version === 1 && [RECEIPT, HEAD, OUTCOME, ENTRIES].includes(kind), 'the proof is newer than this verifier');
+  need([1, 2].includes(version) && [RECEIPT, HEAD, OUTCOME, ENTRIES].includes(kind), 'the proof is newer than this verifier');
+  const kept = version === 2 ? readOlder(reader) : null;
+  need(kept?.size !== 0n, 'the proof is malformed');
   const accepted = names.map((name) => name.toLowerCase().replace(/^0+/, ''));
-  const signers = await walk(reader, key, note, new Set(accepted));
+  const signers = await walk(reader, key, note, new Set(accepted), acceptsAll);
   const [head, block] = [await openHead(note, key, signers.keys), await readBlock(reader)];
   need(block.slot === slot, `the block is at slot ${block.slot}, and the proof says ${slot}`);
   await checkIncluded(block, head, path);
@@ -704,17 +745,83 @@ export async function verify(file, clusterKey, recoveries = [], known = null) {
   const statement = kind === ENTRIES ? await openStatement(reader, note, signers, 2, 3) : null;
   const entries = statement?.bytes[1] === 2 ? await readEntries(statement, reader) : null;
   const changes = statement?.bytes[1] === 3 ? await readChanges(statement, reader) : null;
-  const older = kind === HEAD ? { size: reader.u64(), root: reader.raw(32), path: reader.path() } : null;
-  if (older && (older.size > 0n || older.root.some(Boolean) || older.path.length > 0)) {
-    await checkContinues(older, head, older.path);
+  const older = kind === HEAD ? readOlder(reader) : null;
+  for (const shown of [(older?.size || older?.isShown) && older, kept?.isShown && kept].filter(Boolean)) {
+    await checkContinues(shown, head, shown.path);
   }
   reader.end();
-  const proven = { block, head, request, outcome, entries, changes, older, signers };
+  const after = { size: kept?.size ?? 0n, root: kept?.isShown ? kept.root : undefined };
+  const proven = { block, head, request, outcome, entries, changes, older, after, signers };
   // Earlier keys never confirm the block of a restore, unless they copy it into a false history.
   const isCopied = (step) => step?.block.count > 1 && !step.isAccepted;
   proven.abandoned = lowest(accepted.filter((name) => isCopied(signers.steps.get(name)) || lacks(proven, name)).map(slotOf).filter(Boolean));
   proven.retired = lowest(accepted.map(slotOf).filter((at) => at >= head.size));
-  return known ? underHead(proven, known) : proven;
+  return proven;
+}
+
+const newAudit = ({ name }) => `; if your operator confirms that value, verify a new head with --accept-recovery ${name}, and start a new audit after it`;
+const listOf = ({ block, signers }) => ({ slot: block.slot, nodes: [...signers.keys()].sort() });
+const lastStep = ({ signers }) => [...signers.steps.values()].at(-1);
+
+/** Checks that the history extends the head. Returns its size in a list if the path is missing. */
+function checkExtends(proven, base, acceptUnlinked) {
+  const [head, root, { size }] = [`the head of ${base.size} blocks`, rootAt(proven, base.size), proven.after];
+  need(proven.head.size >= base.size, `it is older than ${head} that you have kept; if it is a new proof, the cluster has lost or withholds blocks`);
+  need(!root || same(root, base.root), `its history excludes ${head} that you have kept: somebody rewrote it`);
+  need(root || size === base.size, `it was not made after ${head}; ${size ? `add the proof whose head has ${size} blocks` : 'get a new proof with --after'}`);
+  need(root || acceptUnlinked.map(BigInt).includes(size), `it has no path from ${head}, as after \`cairn retain --drop-hashes\`,`
+    + ` so it can't rule out a rewritten history; to accept that, add --accept-unlinked ${size}`);
+  return root ? [] : [size];
+}
+
+/** Checks that the history extends that of `base`, whose last keys confirm all later keys. */
+async function checkAfter(proven, base, acceptUnlinked) {
+  const [steps, first] = [[...proven.signers.steps.values()], lastStep(base)];
+  for (const step of steps.filter(({ isClosing, block }) => isClosing && (block.slot > first.block.slot || block.time > first.block.time))) {
+    throw new ProofError(`the cluster was restored to slot ${step.block.slot - 1n} since the file that you have kept, according to this proof${newAudit(step)}`);
+  }
+  const unlinked = [...base.continued.unlinked, ...checkExtends(proven, base.head, acceptUnlinked)];
+  const [forged, own] = [': it may be forged with retired keys; get a new proof with --after', proven.signers.steps.get(first.name)?.signers];
+  need(own?.size === first.signers.size && commonNodes(own, first.signers).length === own.size,
+    `it lacks the keys of slot ${first.block.slot}, which you trust${forged}`);
+  let [before, trusted, { smallest }] = [first, first, base.continued];
+  for (const step of steps.filter(({ block }) => block.slot > first.block.slot)) {
+    const isNewHead = before === first || step.note !== before.note;
+    trusted = isNewHead ? before : trusted;
+    need(step.previous === before.block.slot && (!isNewHead || await isMajority(step.note, trusted.signers, trusted.signers)),
+      `no majority of the keys of slot ${trusted.block.slot} confirms the keys of slot ${step.block.slot}`
+      + (step.isAccepted ? `, as after \`cairn key recover\`${newAudit(step)}` : forged));
+    before = Object.assign(step, { isAccepted: false });
+    smallest = smallest?.nodes.length <= step.signers.size ? smallest : listOf(step);
+  }
+  return { ...proven, continued: { ...base.continued, smallest, unlinked } };
+}
+
+/**
+ * Verifies proofs that continue `after`, a head or proof that you have verified earlier. Each part must continue its
+ * history and its keys, directly or through other parts. Returns what each part proves: pass that to demand().
+ * Throws the first ProofError, unless `keepErrors` is set, which returns it in the part's position.
+ *
+ * @param {Array<Uint8Array | ArrayBuffer | string>} files
+ * @param {string} clusterKey
+ * @param {Uint8Array | ArrayBuffer | string} after
+ */
+export async function verifyAfter(files, clusterKey, after, { recoveries = [], known, acceptUnlinked = [], keepErrors } = {}) {
+  const kept = await open(splitParts(after).at(-1), clusterKey, [], true);
+  const bases = new Map([[kept.head.size, { ...kept, continued: { kept, list: listOf(lastStep(kept)), smallest: null, unlinked: [] } }]]);
+  const [results, attempt] = [[], (promise) => promise.catch((error) => (keepErrors && error instanceof ProofError ? error : Promise.reject(error)))];
+  for (const part of files.flatMap(splitParts)) {
+    results.push(await attempt(open(part, clusterKey, recoveries, true)));  // checkAfter() does not rely on the part's own recoveries.
+  }
+  const opened = [...results.entries()].filter(([, result]) => result.head);
+  for (const [i, part] of opened.sort(([, a], [, b]) => Number(a.head.size - b.head.size || a.after.size - b.after.size))) {
+    const base = [part.after, part.older, part.head, kept.head].map((each) => bases.get(each?.size)).find(Boolean);
+    results[i] = await attempt(checkAfter(part, base, acceptUnlinked).then((proven) => {
+      bases.set(proven.head.size, bases.get(proven.head.size) ?? proven);
+      return known ? underHead(proven, known) : proven;
+    }));
+  }
+  return results;
 }
 
 function checkCurrent({ abandoned, retired }, mayBeRetired = false) {
@@ -735,17 +842,22 @@ export async function compareHeads(known, newer) {
 }
 
 const statedIn = (proven) => proven.entries ?? proven.changes;
+const isInAudit = (proven) => Boolean(proven.continued && proven.changes);
 const startOf = (part) => part.begin ?? part.from;
 const missing = (at) => `the part that begins at ${Array.isArray(at) ? `revision ${at[0]}` : quoteKey(at)} is missing`;
 
 /** Returns the reason why sorted parts do not add up to their range, or null. */
-function flawOf(parts) {
-  const [first, last] = [parts[0], parts.at(-1)];
-  if (first.revision !== last.revision) {
-    return `the parts are of different revisions, ${first.revision} and ${last.revision}`;
+function flawOf(parts, isAudit = false) {
+  const [first, pairs] = [parts[0], parts.slice(1).map((part, i) => [parts[i], part]).filter(([{ next }]) => next.length > 0)];
+  const [low, high] = (isAudit ? pairs : [[first, parts.at(-1)]]).find(([a, b]) => a.revision !== b.revision) ?? [];
+  if (low) {
+    return `the parts are of different revisions, ${low.revision} and ${high.revision}`;
   }
   let next = first.begin ? [first.begin[0], 0n] : first.from;
   for (const [i, part] of parts.entries()) {
+    if (isAudit && next.length === 0) {
+      next = [highest(parts[i - 1].revision + 1n, part.begin[0]), 0n];
+    }
     const order = i > 0 && next.length === 0 ? -1 : compare(startOf(part), next);
     if (order !== 0) {
       return order < 0 ? 'the parts overlap, or one is given twice' : missing(next);
@@ -762,12 +874,16 @@ function groupBy(items, nameOf) {
 }
 
 /**
- * Returns the indexes of the proofs that get one verdict: the parts of a range in their order, or a proof by
- * itself. Pass each group to demand(), which checks that no part is missing.
+ * Returns the indexes of the proofs that get one verdict: the parts of a range in their order, all changes of
+ * a range in an audit, or a proof by itself. Pass each group to demand(), which checks that no part is missing.
  */
 export function groupParts(proofs) {
   const stated = proofs.map((proven, index) => ({ ...statedIn(proven), index })).filter(({ items }) => items);
   const groups = groupBy(stated, ({ begin, from, to }) => `${begin && hex(from)} ${hex(to)}`).flatMap((family) => {
+    if (family.every(({ index }) => isInAudit(proofs[index]))) {
+      const orderOf = ({ begin, revision, index }) => [...begin, revision, proofs[index].head.size];
+      return [family.sort((a, b) => compare(orderOf(a), orderOf(b)))];
+    }
     const [least] = family.map(({ next }) => next).filter((next) => next.length > 0).sort(compare);
     const parts = family.filter((part) => part.next.length > 0 || (least && compare(startOf(part), least) >= 0));
     parts.sort((a, b) => Number(a.revision - b.revision) || compare(startOf(a), startOf(b)));
@@ -809,6 +925,8 @@ async function checkFile(proven, { slot, maxAge, author, ...unknown }) {
     checkCurrent(proven, Boolean(retiredTime));
     const signed = lowest([head.time, retiredTime || head.time]);  // Retired keys can sign any date.
     need(signed + BigInt(maxAge) >= Math.floor(Date.now() / 1000), `its head was signed ${timeText(signed * 1000000n)}, which is too long ago`);
+    need(head.time - highest(BigInt(maxAge), CLOCK_SKEW_SECONDS) <= Math.floor(Date.now() / 1000),
+      `its head was signed ${timeText(head.time * 1000000n)}, which is in the future; check the clocks of this machine and of the nodes`);
   }
   if (author !== undefined) {
     applies(request, 'An expected author', 'a receipt');
@@ -817,42 +935,79 @@ async function checkFile(proven, { slot, maxAge, author, ...unknown }) {
   }
 }
 
-function checkAppendOnly({ begin, items, skippedAfter }) {
-  need(begin[0] === 1n, `the proof begins at revision ${begin[0]}, so it does not show earlier changes`);
-  const written = new Set();
-  for (const { key, digest, revision } of items) {
-    if (!digest || written.has(key.join())) {
-      throw new ProofError(`the key ${quoteKey(key)} was ${digest ? 'overwritten' : 'deleted'} at revision ${revision}`);
-    }
-    written.add(key.join());
+/** Returns the revisions that an audit skips between two proofs, or after its kept file. */
+function gapsOf(parts) {
+  return (isInAudit(parts[0]) ? parts : []).flatMap(({ changes, continued }, i) => {
+    const before = (parts[i - 1] ?? continued.kept).changes;
+    const end = before && same(before.from, changes.from) && same(before.to, changes.to) && (before.next[0] ?? before.revision + 1n);
+    return end && end < changes.begin[0] ? [[end, changes.begin[0] - 1n]] : [];
+  });
+}
+
+function acceptGap([first, last], accepted, text) {
+  need(accepted.some((gap) => BigInt(gap[0]) <= first && last <= BigInt(gap[1])), `${text}; add their proof, or if they are pruned, --accept-gap ${first}-${last}`);
+  return text;
+}
+
+/** Returns all deletes, and all puts of keys that an earlier event has. */
+export function rewrites(items) {
+  const seen = new Set();
+  return items.filter(({ key, digest }) => seen.size === seen.add(key.join()).size || !digest);
+}
+
+function checkAppendOnly({ begin: [first], items, skippedAfter }, changes, gaps) {
+  if (first > 1n) {
+    acceptGap([1n, first - 1n], gaps, `the proof begins at revision ${first}, so it does not show earlier changes`);
   }
+  const [events, accepted] = [rewrites(items), new Set(changes.map(([revision, key]) => `${BigInt(revision)} ${hex(bytesOf(key))}`))];
+  const findings = events.filter(({ key, revision }) => !accepted.has(`${revision} ${hex(key)}`))
+    .map(({ key, digest, revision }) => `the key ${quoteKey(key)} was ${digest ? 'overwritten' : 'deleted'} at revision ${revision}\n`).join('');
+  need(!findings, `${findings}to accept a known change, add --accept-change REVISION:KEY`);
   need(!skippedAfter, `the proof lists no overwrite or delete${RESTORED}${skippedAfter}`);
+  return events.length > 0 ? [`accepted overwrites and deletes: ${events.length}`] : [];
+}
+
+/** Joins sorted parts. `last` are those of the last proof. */
+function joined(parts, last) {
+  const [[first], stated, all] = [parts, parts.map(statedIn), (list, name) => list.flatMap((each) => each[name] ?? [])];
+  const { next, revision } = stated.at(-1) ?? {};
+  const whole = stated[0] && { ...stated[0], next, revision, items: all(stated, 'items'), headRevision: lowest(all(last.map(statedIn), 'headRevision')) };
+  const [isOlder, isUntied, isUnconfirmed] = ['isOlder', 'isUntied', 'isUnconfirmed'].map((name) => all(last, name).includes(true));
+  const changes = first.changes && { ...whole, skippedAfter: all(stated, 'skippedAfter').find(Boolean) ?? 0n };
+  const [abandoned, retired, { continued }] = [lowest(all(parts, 'abandoned')), lowest(all(last, 'retired')), parts.at(-1)];
+  return { ...first, entries: first.entries && whole, changes, abandoned, retired, continued, isOlder, isUntied, isUnconfirmed };
 }
 
 /**
  * Joins one proof, or all parts of one range in any order, and checks the demands: `newest`, `prefix`, `absent` (a list),
- * `appendOnly`, `key`, `value`, `slot`, `maxAge` (seconds) and `author`, as in `cairn prove verify`. Keys and values are
- * strings or bytes. Returns the joined proof. Throws ProofError, or TypeError if a demand does not apply.
+ * `appendOnly`, `key`, `value`, `slot`, `maxAge` (seconds) and `author`, as in `cairn prove verify`. `acceptChanges` lists
+ * pairs of a revision and a key, and `acceptGaps` pairs of revisions. Keys and values are strings or bytes.
+ * Returns the joined proof. Throws ProofError, or TypeError if a demand does not apply.
  */
-export async function demand(parts, { newest, prefix, absent = [], appendOnly, key, value, ...others } = {}) {
-  const groups = groupParts(parts);
+export async function demand(unsorted, { newest, prefix, absent = [], appendOnly, key, value, maxAge, acceptChanges = [], acceptGaps = [], ...others } = {}) {
+  const groups = groupParts(unsorted);
   need(groups.length === 1, 'the files are not the parts of one proof');
-  const [first, stated] = [parts[groups[0][0]], groups[0].map((i) => statedIn(parts[i]))];
-  const flaw = stated[0] && flawOf(stated);
+  const parts = groups[0].map((i) => unsorted[i]);
+  const [[first], lastProof] = [parts, parts.slice(0, -1).findLastIndex(({ changes }) => changes?.next.length === 0) + 1];
+  const flaw = statedIn(first) && flawOf(parts.map(statedIn), parts.every(isInAudit));
   need(!flaw || (parts.length === 1 && !(appendOnly && first.changes)), flaw);
-  for (const part of parts) {
-    await checkFile(part, others);
+  for (const [i, part] of parts.entries()) {
+    // Two proofs may both extend the kept head and still exclude each other.
+    const [before, root] = [parts[i - 1]?.head, i > 0 && rootAt(part, parts[i - 1].head.size)];
+    need(!before || !part.continued || (root ? same(root, before.root) : part.after.size === before.size),
+      `a part was not made after the part before it, whose head has ${before?.size} blocks`);
+    await checkFile(part, { ...others, maxAge: i < lastProof ? undefined : maxAge });
   }
   applies(first.entries || absent.length === 0, 'An absent key', 'a proof of entries');
   applies(first.changes || !appendOnly, 'Append-only', 'a proof of changes');
-  applies(stated[0] || (!newest && prefix === undefined), 'A prefix or the newest revision', 'a proof of entries or changes');
+  applies(appendOnly || acceptChanges.length === 0, 'An accepted change', 'the demand Append-only');
+  applies(statedIn(first) || (!newest && prefix === undefined), 'A prefix or the newest revision', 'a proof of entries or changes');
   applies(key !== undefined || value === undefined, 'An expected value', 'an expected key');
-  const all = (list, name) => list.flatMap((each) => each[name] ?? []);
-  const whole = stated[0] && { ...stated[0], next: stated.at(-1).next, items: all(stated, 'items'), headRevision: lowest(all(stated, 'headRevision')) };
-  const [abandoned, retired] = [lowest(all(parts, 'abandoned')), lowest(all(parts, 'retired'))];
-  const proven = { ...first, entries: first.entries && whole, changes: first.changes && whole, abandoned, retired };
+  const proven = joined(parts, parts.slice(lastProof));
+  const whole = statedIn(proven);
   if (newest) {
     checkCurrent(proven);
+    need(!proven.isUnconfirmed, `${UNCONFIRMED}: it may be forged with retired keys; get a new proof with --after`);
     need(whole.revision === whole.headRevision, `the proof is for revision ${whole.revision}, and its head has revision ${whole.headRevision}`);
   }
   if (prefix !== undefined) {
@@ -861,9 +1016,8 @@ export async function demand(parts, { newest, prefix, absent = [], appendOnly, k
       `the proof does not cover all keys that begin with ${quoteKey(from)}`);
   }
   absent.map(bytesOf).forEach((each) => need(!findEntry(whole, each), `the key ${quoteKey(each)} exists at revision ${whole.revision}`));
-  if (appendOnly) {
-    checkAppendOnly(whole);
-  }
+  proven.accepted = [...gapsOf(parts).map((gap) => acceptGap(gap, acceptGaps, `no proof shows the revisions ${gap.join(' to ')}`)),
+    ...(appendOnly ? checkAppendOnly(whole, acceptChanges, acceptGaps) : [])];
   const digest = key === undefined ? null : digestOf(proven, bytesOf(key));
   need(value === undefined || same(digest ?? [], await sha(bytesOf(value))), 'the key does not have the expected value');
   return proven;
@@ -935,7 +1089,18 @@ export function verdict(proven, { parts = 1 } = {}) {
     stated?.revision !== stated?.headRevision && `, as of the past revision ${stated.revision}`,
     changes?.begin[0] > 1n && `, only from revision ${changes.begin[0]} on`,
     parts > 1 && `, in ${parts} parts`,
-    changes?.skippedAfter && `${RESTORED}${changes.skippedAfter}`].filter(Boolean).join('');
+    changes?.skippedAfter && `${RESTORED}${changes.skippedAfter}`,
+    ...[proven.retired && `its keys were retired at slot ${proven.retired}`, proven.isOlder && 'it is older than the known head',
+      proven.isUntied && 'it is not tied to the known head', proven.isUnconfirmed && UNCONFIRMED,
+      ...(proven.continued?.unlinked ?? []).map((size) => `it is not tied to the head of ${size} blocks`),
+      ...(proven.accepted ?? [])].map((caveat) => caveat && `; ${caveat}`)].filter(Boolean).join('');
+}
+
+/** Names the keys whose majority could have lied. Takes the field `continued` of a joined proof. */
+export function continuationText({ kept, list, smallest }) {
+  const signers = ({ slot, nodes }) => `${nodes.length > 1 ? `nodes ${nodes.slice(0, -1).join(', ')} and` : 'node'} ${nodes.at(-1)} at slot ${slot}`;
+  return `the head of ${kept.head.size} blocks, trusting a majority of ${signers(list)}`
+    + (smallest ? ` and of each later list; the smallest has ${signers(smallest)}` : '');
 }
 
 /** Returns pairs of a label and a line for people, with up to `most` bytes of each value. Show them as text, never as HTML. */

@@ -4,6 +4,7 @@ import json
 import pathlib
 import subprocess
 import tempfile
+from typing import Any
 
 from harness.cluster import PROGRAM, clean_environment
 from harness.tools import python_with, require
@@ -85,6 +86,22 @@ def python_results(commands, **options):
                           input=json.dumps(commands).encode(), **options)
     assert done.returncode == 0, done.stderr
     return json.loads(done.stdout.splitlines()[-1])
+
+
+def javascript_results(commands: list[list[str]], **options: Any) -> Any:
+    """The same for verify.mjs."""
+    return json.loads(subprocess.check_output(
+        [require("node"), ROOT / "tests/proofs/run_demands.mjs"],
+        input=json.dumps(commands).encode(), **options))
+
+
+def results_of_all(words: list[str], cluster_key: str, folder: pathlib.Path) -> list[Any]:
+    """Returns the exit code and output of each of the three verifiers."""
+    options: Any = {"cwd": folder, "env": clean_environment(CAIRN_CLUSTER_KEY=cluster_key)}
+    done = subprocess.run([PROGRAM, "prove", "verify", *words], capture_output=True, text=True,
+                          **options)
+    return [(done.returncode, done.stdout + done.stderr), *python_results([words], **options),
+            *javascript_results([words], **options)]
 
 
 def holds(file, cluster_key, recoveries=()):

@@ -3,7 +3,8 @@
 import functools
 import shlex
 
-from chain import IDENTIFY, PUT, Chain, hashes, record, sha, signers, u8, u64
+import ed25519
+from chain import IDENTIFY, PUT, Chain, Tree, hashes, record, seed, sha, signers, u8, u64
 from statements import changes, entries, outcome, stated, values
 
 GROWTH = {10: ("1", "2"), 12: ("1", "2", "3"), 14: ("2", "3")}
@@ -14,7 +15,7 @@ INVISIBLE = "\u200b\u202e\u034f\u3164\ufe0f\u2800\u00a0\U000e0100"
 
 class History(Chain):
     """A cluster that began as node 1. `lists` has the names of the keys from each slot on. The list
-    at slot 30 is a recovery if `recovery` is "restore" or "renew"."""
+    at slot 30 is a recovery if `recovery` is "restore", "keys" or "renew"."""
 
     def __init__(self, lists, recovery=None, color=b"green"):
         self.lists, self.recovery = {2: ("1",), **lists}, recovery
@@ -33,9 +34,13 @@ class History(Chain):
         identify = record(IDENTIFY, key, u8(3) + u8(bool(recovery)) + listed)
         return ([identify, put] if recovery == "restore" else [identify],)
 
-    def prove(self, size, body=None, shown=u8(0), slots=None, older=0, also=()):
+    def prove(self, size, body=None, shown=u8(0), slots=None, older=0, also=(), after=0):
         """Returns a head, or a proof of `body`. The file has only the lists at `slots`, and the
-        last of them signs. The keys `also` sign only the head."""
+        last of them signs. The keys `also` sign only the head. `after` is the size of the kept
+        head, which is negative if the path from it is missing."""
+        link = b"" if not after else u64(-after) + bytes(33) if after < 0 else (
+            u64(after) + self.root(after) + hashes(self.history.consistency(after, size)))
+        file = functools.partial(self.file, after=link)
         slots = slots or [slot for slot in self.lists if slot < size]
         legs, steps, before, keys = [], [2], 0, self.lists[2]
         for slot in slots[1:]:
@@ -49,11 +54,11 @@ class History(Chain):
         if body is None:
             path = self.history.consistency(older, size) if older else []
             rest = u64(older) + (self.root(older) if older else bytes(32)) + hashes(path)
-            return self.file(legs, last.header, note, last.slot, size, 3, rest)
+            return file(legs, last.header, note, last.slot, size, 3, rest)
         rest = stated(self, body, keys, size)
         if body[1] == 1:
-            return self.file(legs, last.item(0), note, last.slot, size, 4, rest)
-        return self.file(legs, last.header, note, last.slot, size, 5, rest + shown)
+            return file(legs, last.item(0), note, last.slot, size, 4, rest)
+        return file(legs, last.header, note, last.slot, size, 5, rest + shown)
 
 
 def _histories(true, restored, renewed):
@@ -61,8 +66,18 @@ def _histories(true, restored, renewed):
     copied = History({10: ("1", "2"), 30: ("1", "2", "7"), 31: ("1",)}, "restore")
     postdated = History(GROWTH)
     postdated.line = functools.partial(postdated.line, time=1 << 33)
+    grown = History({10: GROWTH[10], 12: GROWTH[12], 50: ("7",)})
+    late = History({})
+    late.blocks[8:] = []
+    late.add([record(PUT, b"color", b"false")], time=1790000000000011)
+    late.history = Tree([sha(b"\0", block.hash) for block in late.blocks])
     return {
         "postdated": postdated.prove(9, absent),
+        "afterremoval": late.prove(9, outcome(slot=8, index=0, revision=0)),
+        "at14": true.prove(14),
+        "appended": grown.file(
+            [grown.leg("", [2, 10, 12, 50], 60)], grown.blocks[59].header,
+            grown.head(60, "1", "7"), 59, 60, 5, stated(grown, absent, ("7",), 60) + u8(0)),
         "head": true.prove(40), "next": true.prove(60, older=40),
         "unlinked": true.prove(60), "fork": fork.prove(40), "nextfork": fork.prove(60, older=40),
         "absent": true.prove(40, absent), "later": true.prove(60, absent),
@@ -113,9 +128,59 @@ def _statements(true):
                     "forged": files["c2"].replace("\n40\n", "\n41\n"), "v": "v", "green": "green"}
 
 
+def _signatures():
+    """Heads whose signatures the libraries of the three verifiers would judge differently."""
+    chain = History({})
+    secret, start = ed25519.halves(seed("1"))[0], ed25519.encode(ed25519.NOTHING)
+    message = f"cosignature/v1\ntime 1790000100\n{chain.body(9)}".encode()
+    factor = ed25519.number_of(start, ed25519.public(seed("1")), message)
+    weak = start + (factor * secret % ed25519.ORDER).to_bytes(32, "little")
+    head, usual = chain.prove(9), chain.line(9, 1, "1")
+    old = chain.line(9, 1, "1", time=1)
+    return {"smallorder": head.replace(usual, chain.line(9, 1, "1", mangle=lambda _: weak)),
+            "oldlast": head + old, "oldagain": head.replace(usual, old + usual + old)}
+
+
+def _months(true, restored, renewed):
+    """Proofs of changes, each of which was made after the one before. The first head is "at9"."""
+    def month(size, after, first, last, *events, history=true, newest=None, **span):
+        body = changes(events, (first, 0), last=last, newest=newest or last, **span)
+        return history.prove(size, body, after=after)
+
+    a, b, c = (b"log/a", 2, b"1"), (b"log/b", 5, b"2"), (b"log/c", 8, b"3")
+    fork, absent = History(GROWTH, color=b"black"), entries((), b"k", b"k\0")
+    stale = History(GROWTH)
+    stale.line = functools.partial(stale.line, time=1)
+    jan1, jan2 = month(12, 9, 1, 3, a, rest=(3, 0)), month(14, 12, 3, 3)
+    return {
+        "at9": true.prove(9), "at25head": true.prove(25),
+        "othercluster": Chain().head_file(40),
+        "jan": jan1 + jan2, "jancut": jan1, "jantail": jan1 + jan2[:-150],
+        "janmailed": "\ufeff" + f"{jan1}\n{jan2}".replace("\n", " \r\n"),
+        "jan.1": jan1, "jan.2": jan2, "jan.2late": month(14, 12, 3, 4),
+        "stalejan": month(14, 9, 1, 3, a, history=stale),
+        "feb": month(40, 14, 4, 6, b), "quiet": month(40, 40, 7, 6), "mar": month(60, 40, 7, 9, c),
+        "pastmar": month(60, 40, 7, 8, c, newest=9), "stalemar": month(60, 40, 7, 9, history=stale),
+        "badmar": month(60, 40, 7, 9, (b"log/a", 7, None), (b"log/b", 8, b""), (b"log/a", 9, b"")),
+        "prunedmar": month(60, 40, 9, 9), "droppedmar": month(60, -40, 7, 9, c),
+        "skippedmar": month(60, 40, 7, 9, skipped=7), "overlapmar": month(60, 40, 6, 9),
+        "apr": month(70, 60, 10, 11), "forkmar": month(60, 40, 7, 9, history=fork),
+        "siblingmar": month(60, 14, 7, 9, history=fork), "shortmar": month(39, -40, 7, 9),
+        "restoredmar": restored.prove(60, absent, after=25),
+        "recoveredmar": History(GROWTH | {30: ("2r", "3r")}, "keys").prove(60, absent, after=25),
+        "renewedmar": renewed.prove(60, absent, after=25),
+        "renewedapr": renewed.prove(70, absent, slots=[2, 30], after=60),
+        "skipsrenewal": renewed.prove(60, absent, slots=[2, 30], after=14),
+    }
+
+
 RETIRED_KEYS = "it may be forged with retired keys"
 ABANDONED = "a history that was abandoned at slot 30"
 UNCOVERED = "does not cover"
+UNTIED = "holds; it is not tied to the known head\n"
+UNCONFIRMED = "no majority of the known head's keys confirms its keys"
+AUDIT = "--after at9 --prefix log/ --append-only --newest"
+GAP = "no proof shows the revisions 7 to 8"
 # The arguments, the exit code, and a part of the output.
 CASES = (
     ("removed", 0, "holds\n"),
@@ -125,8 +190,17 @@ CASES = (
     ("oldclient --head head", 0, "retired at slot 14"),
     ("early --head head", 0, "retired at slot 10; a refreshed proof is stronger"),
     ("early --head head --newest", 6, "retired at slot 10"),
-    ("postdated --max-age 1", 0, ""), ("postdated --head head --max-age 1", 6, "too long ago"),
-    ("absent --head early", 0, "holds\n"), ("absent --head cut", 6, ""),
+    ("early --head head", 0, "holds; its keys were retired at slot 10; it is older than the known"),
+    ("at25 --head head --newest", 0, "holds; it is older than the known head; it is not tied"),
+    ("later --head head", 0, UNTIED), ("mar --head head", 0, "only from revision 7 on\n"),
+    ("appended --head at14", 0, f"{UNCONFIRMED}\n"),
+    ("appended --head at14 --newest", 6, UNCONFIRMED),
+    ("afterremoval", 0, "holds"), ("afterremoval --head head", 6, "dated after its keys were"),
+    ("smallorder", 6, "signature of node 1"),
+    ("oldlast", 0, "1970-01-01"), ("oldagain", 0, "1970-01-01"),
+    ("postdated --max-age 1", 6, "in the future"), ("postdated --max-age 9999999999", 0, ""),
+    ("postdated --head head --max-age 1", 6, "too long ago"),
+    ("absent --head early", 0, UNTIED), ("absent --head cut", 6, ""),
     ("fork --head head", 6, "rewrote"), ("head --head nextfork", 6, "rewrote"),
     ("next --head head --continues", 0, ""), ("head --head head --continues", 0, ""),
     ("unlinked --head head --continues", 2, "at 40 blocks"),
@@ -139,9 +213,9 @@ CASES = (
     ("absent RESTORE --max-age 9999999999", 6, ABANDONED),
     ("at25 RESTORE --max-age 9999999999", 6, "retired at slot 30"),
     ("removed RESTORE --head restoredhead", 6, RETIRED_KEYS),
-    ("restored RESTORE --head head --newest", 0, "holds\n"),
-    ("restored RESTORE --head restoredhead --newest", 0, "holds\n"),
-    ("at25 RENEWAL --head renewedhead", 0, "holds\n"),
+    ("restored RESTORE --head head --newest", 0, UNTIED),
+    ("restored RESTORE --head restoredhead --newest", 0, UNTIED),
+    ("at25 RENEWAL --head renewedhead", 0, "holds; its keys were retired at slot 30"),
     ("beyondrenewal RENEWAL --head renewedhead", 6, RETIRED_KEYS),
     ("e3 e1 e2 --prefix k --newest --key k2 --value v --absent k4", 0, "holds, in 3 parts"),
     ("e1 e3", 6, 'the part that begins at "k2" is missing'), ("e1 e2", 6, '"k3" is missing'),
@@ -183,6 +257,57 @@ CASES = (
     *((f"c1 c2 {name}", 6, "revision 4 is missing") for name in ("", "c3offset", "c3other")),
     *((f"c1 {name} c3", 6, "revision 3 is missing") for name in ("", "cut", "forged")),
     ("c1 huge c3", 6, "larger than any proof"),
+    ("pastlog --append-only", 0, "holds, as of the past revision 3\n"),
+    ("log --append-only RESTORE", 0, f"holds only in {ABANDONED}\n"),
+    ("deleted --append-only --accept-change 5:log/a", 0, "; accepted overwrites and deletes: 1\n"),
+    ("deleted --accept-change 5:log/a", 2, ""), ("log --accept-gap 5", 2, ""),
+    ("deleted --append-only --accept-change log/a", 2, ""),
+    ("pruned --append-only --accept-gap 1-2", 0, "holds, only from revision 3 on\n"),
+    *((f"{name} --append-only", 0, "holds, in 2 parts\n") for name in ("jan", "janmailed")),
+    (f"mar jan quiet feb {AUDIT}", 0, "holds, in 5 parts\n"),
+    (f"jan feb {AUDIT}", 0, "the head of 9 blocks, trusting a majority of node 1 at slot 2 and of"
+     " each later list; the smallest has nodes 1 and 2 at slot 10"),
+    ("mar --after feb", 0, "40 blocks, trusting a majority of nodes 2 and 3 at slot 14"),
+    ("feb mar --after jan", 0, "holds, only from revision 4 on, in 2 parts\n"),
+    ("feb mar --after feb", 0, "holds, only from revision 4 on, in 2 parts\n"),
+    ("feb mar --after jan --append-only", 6, "begins at revision 4"),
+    ("next --after head", 0, "holds\n"), ("absent --after head", 0, "holds\n"),
+    ("later --after head", 6, "get a new proof with --after"),
+    ("appended --after at14", 6, "not made after"), ("mar --after cut", 6, ""),
+    ("mar --after othercluster", 6, "another cluster"),
+    (f"jan mar {AUDIT}", 6, "add the proof whose head has 40 blocks"),
+    *((f"{name} --after at9 --append-only", 6, "3 is missing") for name in ("jancut", "jantail")),
+    (f"jan.1 jan.2late {AUDIT}", 6, "different revisions, 3 and 4"),
+    (f"jan feb feb {AUDIT}", 6, "given twice"), (f"jan feb overlapmar {AUDIT}", 6, "overlap"),
+    ("at25 --after head", 6, "older than the head of 40 blocks"),
+    ("shortmar --after feb --accept-unlinked 40", 6, "older than the head of 40 blocks"),
+    ("forkmar --after feb --accept-unlinked 40", 6, "somebody rewrote it"),
+    ("fork --after head", 6, "somebody rewrote it"),
+    ("siblingmar --after at14", 0, ""),
+    (f"jan feb siblingmar {AUDIT}", 6, "not made after the part before it"),
+    (f"jan feb pastmar {AUDIT}", 6, "for revision 8, and its head has revision 9"),
+    ("jan feb pastmar --after at9 --append-only", 0, "holds, as of the past revision 8, in 4"),
+    (f"jan feb mar {AUDIT} --head head", 0, "holds, in 4 parts\n"),
+    (f"stalejan feb {AUDIT} --max-age 1000000000", 0, "holds, in 2 parts\n"),
+    (f"jan feb stalemar {AUDIT} --max-age 1000000000", 6, "too long ago"),
+    (f"jan feb skippedmar apr {AUDIT}", 6, "a restore may have lost changes after revision 7"),
+    (f"jan feb badmar {AUDIT}", 6, 'the key "log/a" was deleted at revision 7\nthe key "log/b" was'
+     ' overwritten at revision 8\nthe key "log/a" was overwritten at revision 9\n'),
+    (f"jan feb badmar {AUDIT} --accept-change 7:log/a --accept-change 8:log/b"
+     " --accept-change 9:log/b", 6, '"log/a" was overwritten at revision 9'),
+    (f"jan feb badmar apr {AUDIT} --accept-change 7:log/a --accept-change 8:log/b"
+     " --accept-change 9:log/a", 0, "holds, in 5 parts; accepted overwrites and deletes: 3\n"),
+    ("prunedmar --after feb", 6, "or if they are pruned, --accept-gap 7-8"),
+    (f"jan feb prunedmar apr {AUDIT} --accept-gap 7-7", 6, GAP),
+    (f"jan feb prunedmar apr {AUDIT} --accept-gap 7-8", 0, f"holds, in 5 parts; {GAP}\n"),
+    (f"jan feb droppedmar {AUDIT} --accept-unlinked 14", 6, "add --accept-unlinked 40"),
+    (f"jan feb droppedmar apr {AUDIT} --accept-unlinked 40", 0,
+     "holds, in 5 parts; it is not tied to the head of 40 blocks\n"),
+    ("restoredmar --after at25head RESTORE", 6, "restored to slot 29 since the file"),
+    ("recoveredmar --after at25head", 6, "keys of slot 30, as after `cairn key recover`"),
+    ("renewedapr", 6, "30:"), ("renewedmar renewedapr --after at25head", 0, "holds\n"),
+    ("renewedapr --after renewedmar", 0, "nodes 2 and 3 at slot 30"),
+    ("skipsrenewal --after at14 RENEWAL", 6, "lacks the keys of slot 12"),
 )
 
 
@@ -192,8 +317,9 @@ def write(folder):
     restored = History(GROWTH | {30: ("2r", "3r")}, "restore")
     renewed = History(GROWTH | {30: ("2", "3")}, "renew")
     files, copied = _histories(true, restored, renewed)
-    for name, file in (files | _statements(true)).items():
-        (folder / name).write_text(file, "utf-8")
+    files |= _statements(true) | _signatures() | _months(true, restored, renewed)
+    for name, file in files.items():
+        (folder / name).write_bytes(file.encode())
 
     def arguments(line):
         for word, history in (("RESTORE", restored), ("RENEWAL", renewed), ("COPY", copied)):

@@ -209,8 +209,9 @@ class Chain:
         steps = [self.step(slot, size) for slot in steps]
         return text(note.encode()) + hashes(path) + u32(len(steps)) + b"".join(steps)
 
-    def file(self, legs, item, note, slot, size, kind=1, rest=b"", path=None):
-        extra = b"cairnprf" + u8(1) + u8(kind) + u32(len(legs)) + b"".join(legs) + item + rest
+    def file(self, legs, item, note, slot, size, kind=1, rest=b"", path=None, after=b""):
+        extra = (b"cairnprf" + u8(2 if after else 1) + u8(kind) + after + u32(len(legs))
+                 + b"".join(legs) + item + rest)
         path = self.history.inclusion(slot, size) if path is None else path
         lines = ["c2sp.org/tlog-proof@v1", "extra " + b64(extra), f"index {slot}"]
         return "\n".join(lines + [b64(h) for h in path]) + "\n\n" + note

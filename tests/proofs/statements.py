@@ -20,12 +20,13 @@ def entries(pairs=ENTRIES, start=b"key", end=b"kez", revision=9, rest=b""):
             + u32(len(items)) + b"".join(items))
 
 
-def changes(events=EVENTS, begin=(1, 0), rest=(0, 0), last=9, skipped=0, start=b"log/", delete=2):
+def changes(events=EVENTS, begin=(1, 0), rest=(0, 0), last=9, skipped=0, start=b"log/", delete=2,
+            newest=9):
     """An event is a key, a revision, and a value or None for a delete."""
     items = [u8(delete if value is None else 1) + text(key) + u64(revision) + u64(1790000000000000)
              + (bytes(16) if value is None else b"somebody" * 2 + sha(value))
              for key, revision, value in events]
-    span = b"".join(map(u64, (last, 9, *begin, *rest, skipped)))
+    span = b"".join(map(u64, (last, newest, *begin, *rest, skipped)))
     return u8(1) + u8(3) + text(start) + text(b"log0") + span + u32(len(items)) + b"".join(items)
 
 
