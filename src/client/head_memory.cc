@@ -13,6 +13,7 @@
 #include "base/system/clock.h"
 #include "base/system/file.h"
 #include "base/system/ownership.h"
+#include "core/chain/demands.h"
 #include "core/chain/head.h"
 #include "core/chain/known_head.h"
 
@@ -71,6 +72,21 @@ Status ForkStatus(const HeadMemory::Comparison& known, const chain::Proven& prov
   return Status::Integrity(
       SizesText(known, proven) + " that excludes it: somebody rewrote the history" +
       (known.evidence.empty() ? "" : "; the evidence is in " + known.evidence));
+}
+
+/// Also checks the proof's keys against the remembered head.
+Status CheckNotAbandoned(const chain::Proven& known, HeadMemory::Met* met) {
+  const Slot by_recoveries = std::exchange(met->proven.abandoned, 0);
+  Status status = chain::CheckAgainstKnownHead(known, met->proof, &met->proven);
+  if (status.ok() && met->proven.abandoned != 0) {
+    return Status::Integrity(
+        "the nodes serve a history that was abandoned at slot " +
+        std::to_string(met->proven.abandoned) +
+        ", according to the head that you know: connect to the restored cluster, or set "
+        "XDG_STATE_HOME=/dev/null to get a proof of the abandoned history");
+  }
+  met->proven.abandoned = by_recoveries;
+  return status;
 }
 
 }  // namespace
@@ -179,11 +195,16 @@ Result<HeadMemory::Met> HeadMemory::Check(const std::optional<Hash>& formed, cha
   }
   Met met{std::move(proof).value(), std::move(proven).value(), first_use, news.value()};
   const bool is_remembered = known.value() && news->empty();  // A restore may have set it aside.
-  const Status keys =
-      is_remembered ? chain::CheckAgainstKnownHead(known.value()->proven, met.proof, &met.proven)
-                    : Status::Ok();
-  if (!keys.ok()) {
-    return Status::Integrity(keys.message() + "; that head is in " + PathOf(trusted.cluster_key));
+  if (const Status current =
+          is_remembered ? CheckNotAbandoned(known.value()->proven, &met) : Status::Ok();
+      !current.ok()) {
+    return Status::Integrity(current.message() + "; that head is in " +
+                             PathOf(trusted.cluster_key));
+  }
+  // This is only a warning, because the user may still accept a recovery that a later restore has undone.
+  if (const Status current = chain::CheckNotRecovered(met.proven);
+      !current.ok() && news->empty() && (met.proven.abandoned != 0 || met.proof.statement)) {
+    met.AddNews("warning: the proof lacks a recovery that you have accepted: " + current.message());
   }
   if (first_use && formed) {
     met.AddNews(Store(directory_ + "/" + formed->Hex() + ".key", trusted.cluster_key,

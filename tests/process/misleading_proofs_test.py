@@ -100,14 +100,33 @@ class MisleadingProofs(ProcessTest):
                       self.verify(0, "old", *accept))
 
         self.cluster.kill()
-        shutil.rmtree(self.cluster[1].data)
+        self.cluster[1].data.rename(self.folder / "abandoned")
         self.cluster.take_directories(self.folder / "restored")
         self.cluster.start()
         self.cluster.leader()
         self.cairn("head", *accept, remembers=True)
+        refused = self.cairn("get", "admin", "--proof", "no", "--after", "old", *accept, code=6)
+        self.assertIn("start a new audit", refused.err)
         self.assertIn("abandoned at slot", self.verify(6, "old", "--max-age", "1h", remembers=True))
         self.cairn("get", "admin", "--proof", "new", *accept)
         self.verify(0, "new", *accept, "--newest", "--max-age", "1h", "--head", "old")
+
+        self.cluster.kill()
+        shutil.rmtree(self.cluster[1].data)
+        (self.folder / "abandoned").rename(self.cluster[1].data)
+        self.cluster.start()
+        self.cluster.leader()
+        self.cluster.put("other", "2")
+        self.cluster.put("other", "3")
+        for words in (("get", "admin", "--proof"), ("history", "admin", "--proof"),
+                      ("receipt", "--of", "admin", "-o")):
+            refused = self.cairn(*words, "no", remembers=True, code=6)
+            self.assertIn("a history that was abandoned", refused.err)
+            warned = self.cairn(*words, "p", *accept)
+            self.assertIn("warning: the proof lacks a recovery", warned.err)
+        refused = self.cairn("put", "k", "v", "--receipt", "no", remembers=True, code=8)
+        self.assertIn("a history that was abandoned", refused.err)
+        self.assertFalse((self.folder / "no").exists())
 
     def test_a_range_needs_all_its_parts_at_one_revision(self):
         for number in range(3):
