@@ -1,6 +1,5 @@
 """All verifiers give an auditor the same answers, and the guide's examples run as written."""
 
-import json
 import os
 import pathlib
 import re
@@ -12,11 +11,12 @@ import tempfile
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "proofs"))
 
 import audits  # noqa: E402
+from statements import changes  # noqa: E402
 from harness.case import ProcessTest  # noqa: E402
 from harness.cluster import PATIENCE, PROGRAM, clean_environment, run_cairn  # noqa: E402
 from process.manual_test import page, section  # noqa: E402
-from harness.tools import require  # noqa: E402
-from harness.verifiers import ROOT, python_results, python_verifier  # noqa: E402
+from harness.verifiers import (  # noqa: E402
+    javascript_results, python_results, python_verifier, results_of_all)
 
 
 class AuditorsDemands(ProcessTest):
@@ -51,9 +51,7 @@ class AuditorsDemands(ProcessTest):
         self.check(python_results(self.commands, **self.options))
 
     def test_javascript_gives_each_verdict(self):
-        output = subprocess.check_output([require("node"), ROOT / "tests/proofs/run_demands.mjs"],
-                                         input=json.dumps(self.commands).encode(), **self.options)
-        self.check(json.loads(output), not_found=6)
+        self.check(javascript_results(self.commands, **self.options), not_found=6)
 
     def test_no_demand_is_ignored_because_it_is_empty_or_repeated(self):
         met = {"--key": "k1", "--value": "v", "--head": "head", "--slot": "39", "--prefix": "k",
@@ -72,6 +70,20 @@ class AuditorsDemands(ProcessTest):
             [["sparse"] * 30], **self.options,
             preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_DATA, (200 << 20,) * 2))
         self.assertEqual((code, output.count("larger than any proof")), (6, 30), output)
+
+    def test_the_memory_of_cairn_is_linear_in_the_parts(self):
+        part = audits.History({}).prove(9, changes((), rest=(2, 0)))
+        (self.folder / "part").write_text(part, "utf-8")
+
+        def peak_kib(count):
+            with subprocess.Popen([PROGRAM, "prove", "verify", *["part"] * count], **self.options,
+                                  stderr=subprocess.PIPE) as process:
+                self.assertIn(b"given twice", process.stderr.read())
+                return os.wait4(process.pid, 0)[2].ru_maxrss
+
+        # A copy of the group for each part would take four times as much for twice the parts.
+        first, second, third = map(peak_kib, (2, 3000, 6000))
+        self.assertLess(third - first, 2.5 * (second - first) + 30_000)
 
 
 def run_section(test, cluster, heading):
@@ -100,10 +112,14 @@ class GuideOnProofs(ProcessTest):
     def test_the_auditor_sees_that_an_admin_deleted_a_record(self):
         cluster, finding = run_story(self)
         key = cluster.cairn("key").text.strip()
+        months = ["month-1.proof", "month-2.proof", "--after", "start.proof", "--append-only"]
         done = subprocess.run(
-            [*python_verifier(), "log.proof", "--head", "head.proof", "--append-only",
-             "--cluster-key", key], cwd=cluster.directory, capture_output=True, text=True)
+            [*python_verifier(), *months, "--cluster-key", key], cwd=cluster.directory,
+            capture_output=True, text=True)
         self.assertIn(finding, done.stderr)
+        accept = re.search("--accept-change [^`]+", page("use/proofs.md"))[0].split()
+        for code, output in results_of_all([*months, *accept], key, cluster.directory):
+            self.assertEqual(code, 0, output)
 
     def test_an_erased_record_leaves_its_proof_valid(self):
         cluster = self.make_cluster(1, etcd=True).form()
