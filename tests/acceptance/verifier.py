@@ -14,9 +14,11 @@ import unittest
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE / "browser"), str(HERE.parent), str(HERE.parent / "proofs")]
 
+import adversary  # noqa: E402
 import attacks  # noqa: E402
 import audits  # noqa: E402
 import statements  # noqa: E402
+from process.adversary_test import Adversary, write_case  # noqa: E402
 from process.audits_test import run_story  # noqa: E402
 from harness.case import ProcessTest  # noqa: E402
 from chain import Chain  # noqa: E402
@@ -29,7 +31,8 @@ MARKUP = "<img src=x onerror=alert(1)>"
 LIMITED = ("an outcome without a change", "entries without values", "a part of a range",
            "changes without values", "an empty span", "a part of a span")
 FIELDS = {"head": "#head", "continues": "#continues", "accept-recovery": "#recoveries",
-          "max-age": "[name=maxAge]", "append-only": "[name=appendOnly]"}
+          "max-age": "[name=maxAge]", "append-only": "[name=appendOnly]", "after": "#after",
+          "accept-change": "#changes", "accept-gap": "#gaps", "accept-unlinked": "#unlinked"}
 
 
 class InTheBrowser(ProcessTest):
@@ -85,14 +88,25 @@ class InTheBrowser(ProcessTest):
                 files.append(str(self.folder / word))
             elif word in ("--newest", "--append-only", "--continues"):
                 self.browser.click(selector)
-            elif word == "--head":
+            elif word in ("--head", "--after"):
                 self.browser.type(selector, str(self.folder / next(words)))
             else:
-                self.browser.run(f"{fill}.value = arguments[1]", selector, next(words))
+                end = "\n" if word.startswith("--accept") else ""
+                self.browser.run(f"{fill}.value += arguments[1]", selector, next(words) + end)
         self.browser.type("#files", "\n".join(files))
-        classes = self.browser.wait("a verdict", """
-            return [...document.querySelectorAll('section')].map((one) => one.className)""")
+        classes = self.classes()
         return 6 if "fails" in classes else 2 if "" in classes else 0
+
+    def classes(self) -> list[str]:
+        return list(self.browser.wait("a verdict", """
+            return [...document.querySelectorAll('section')].map((one) => one.className)"""))
+
+    def test_the_page_refuses_the_forgeries_of_the_adversary(self) -> None:
+        for number, audit in enumerate(list(adversary.audits())[::Adversary.stride]):
+            words, expected = write_case(self.folder / str(number), audit)
+            self.ask(audit.true.origin, words)
+            self.assertEqual(self.classes(), ["holds" if ok else "fails" for _, ok in expected],
+                             str(audit))
 
     def test_the_page_gives_the_verdicts_of_the_other_verifiers(self):
         key, cases = audits.write(self.folder)
@@ -102,7 +116,10 @@ class InTheBrowser(ProcessTest):
             with self.subTest(" ".join(words)):
                 self.assertEqual(self.ask(key, words), 6 if code == 3 else code)
                 self.assertIn(phrase, self.browser.text("#verdicts"))
+        self.ask(key, "log --prefix log/ --append-only".split())
+        self.reads(".holds", 'Checked: All keys with the prefix "log/"; Append-only.')
         self.ask(key, "long put refused early c1 c2 c3 --head head".split())
+        self.reads(".holds", "Only the signatures were checked")
         self.reads("details", "from revision 1")
         self.browser.click("details:last-child summary")
         for text in ("DENIED", "author", '⚠ "refused"', '⚠ "early"', '✓ "put"', 'put "log/c"'):
@@ -121,10 +138,12 @@ class InTheBrowser(ProcessTest):
     def test_the_auditor_of_the_guide_sees_the_deleted_record(self):
         cluster, finding = run_story(self)
         self.folder = cluster.directory
-        words = "log.proof --head head.proof --prefix log/ --newest --append-only".split()
+        words = "month-1.proof month-2.proof --after start.proof --append-only".split()
         self.assertEqual(self.ask(cluster.cairn("key").text.strip(), words), 6)
-        for text in (finding, 'put "log/2" = "bob: access denied"', 'del "log/2"'):
+        self.browser.click("details:last-child summary")
+        for text in (finding, 'put "log/2" = "bob: access denied"'):
             self.reads(".fails", text)
+        self.reads(".rewrite", 'del "log/2"')
         self.picture("story")
 
     def test_an_auditor_gives_the_key_and_accepts_a_recovery(self):

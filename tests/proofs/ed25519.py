@@ -44,6 +44,16 @@ def times(number, p):
     return total
 
 
+@functools.cache
+def _multiple(place: int, byte: int) -> tuple[int, int, int, int]:
+    return times(byte, _multiple(place, 1)) if byte != 1 else times(256**place, BASE)
+
+
+def times_base(number: int) -> tuple[int, int, int, int]:
+    """The same as times(number, BASE), but fast enough for thousands of signatures."""
+    return functools.reduce(add, map(_multiple, range(32), number.to_bytes(32, "little")))
+
+
 def encode(p):
     inverse = pow(p[2], -1, P)
     x, y = p[0] * inverse % P, p[1] * inverse % P
@@ -75,7 +85,7 @@ def public(seed):
 def sign(seed, message):
     secret, prefix = halves(seed)
     r = number_of(prefix, message) % ORDER
-    start = encode(times(r, BASE))
+    start = encode(times_base(r))
     return start + ((r + number_of(start, public(seed), message) * secret) % ORDER).to_bytes(
         32, "little"
     )

@@ -1,0 +1,82 @@
+"""No verifier accepts a false statement from a thief who lacks a majority of trusted keys."""
+
+import json
+import pathlib
+import sys
+import tempfile
+from collections.abc import Iterator
+from typing import Any
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "proofs"))
+
+import adversary  # noqa: E402
+from harness.case import ProcessTest  # noqa: E402
+from harness.cluster import clean_environment, run_cairn  # noqa: E402
+from harness.verifiers import javascript_results, python_results  # noqa: E402
+
+# A description of each file, and whether it must hold.
+Expected = list[tuple[str, bool]]
+
+
+def write_case(folder: pathlib.Path, audit: adversary.Audit) -> tuple[list[str], Expected]:
+    """Returns the arguments for a verifier: a genuine proof, a forgery by a majority of the trusted
+    list, which shows that the thief's files are well-formed, and all other forgeries."""
+    folder.mkdir()
+    trusted = audit.true.lists[audit.trusted].keys
+    (guilty, *_) = (file for file, name in audit.forgeries([trusted]).items()
+                    if name.startswith(f"{audit.trusted + 1} lists under a true head"))
+    cases = [(audit.genuine(), "genuine", True), (guilty, "forged by a majority", True),
+             *((file, name, False) for file, name in audit.forgeries(audit.stolen_sets()).items())]
+    paths = [folder / str(number) for number in range(len(cases))]
+    for path, (file, _, _) in zip([folder / "kept", *paths], [(audit.file(), "", True), *cases]):
+        path.write_text(str(file), "utf-8")
+    trust = (["--accept-unlinked", str(audit.size), "--after"] if audit.has_paths
+             else ["--newest", "--head"])
+    return ([*map(str, paths), *trust, str(folder / "kept")],
+            [(name, holds) for _, name, holds in cases])
+
+
+class Adversary(ProcessTest):
+    stride = 11  # Of the audits. AdversarySoak takes all.
+
+    def verdicts(self, commands: list[list[str]]) -> Iterator[tuple[str, list[str]]]:
+        yield "cairn", [run_cairn("prove", "verify", *words).text for words in commands]
+        yield "Python", [output for _, output in python_results(commands)]
+        results = javascript_results(commands, env=clean_environment())
+        yield "JavaScript", [output for _, output in results]
+
+    def check(self, audits: list[adversary.Audit]) -> Iterator[tuple[adversary.Audit, Any]]:
+        """Yields the verdict of each verifier on each genuine proof."""
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        cases = [write_case(folder / str(number), audit) for number, audit in enumerate(audits)]
+        print(len(audits), "audits,", sum(len(files) - 2 for _, files in cases), "forgeries")
+        commands = [[*words, "--json", "--cluster-key", audit.true.origin]
+                    for audit, (words, _) in zip(audits, cases)]
+        for verifier, outputs in self.verdicts(commands):
+            wrong = []
+            for audit, (_, expected), output in zip(audits, cases, outputs, strict=True):
+                verdicts = [json.loads(line) for line in output.splitlines()]
+                wrong += [f"{audit}: {name}: {verdict.get('message', 'holds')}"
+                          for (name, holds), verdict in zip(expected, verdicts, strict=True)
+                          if verdict["ok"] != holds]
+                yield audit, verdicts[0]
+            self.assertEqual(wrong[:5], [], f"{verifier} gave {len(wrong)} wrong verdicts")
+
+    def test_after_a_kept_file_only_a_majority_of_its_keys_or_of_later_ones_can_lie(self) -> None:
+        for audit, verdict in self.check(list(adversary.audits())[::self.stride]):
+            first, *later = ({"slot": each.slot, "nodes": [int(key[0]) for key in each.keys]}
+                             for each in audit.true.lists[audit.trusted:])
+            smallest = min(later, key=lambda each: len(each["nodes"]), default=None)
+            self.assertEqual(verdict.get("after"), {"size": audit.size, "list": first,
+                                                    "smallest": smallest, "unlinked": []}, verdict)
+
+    def test_the_same_holds_for_the_newest_revision_under_a_whole_known_head(self) -> None:
+        # A known head does not replace --accept-recovery, which a renewal may need.
+        audits = [audit for audit in adversary.audits(has_paths=False)
+                  if audit.true.lists[audit.trusted].slot + 2 == audit.size
+                  and all(each.kind != "renewal" for each in audit.true.lists)][::self.stride]
+        self.assertEqual(len(list(self.check(audits))), 3 * len(audits))
+
+
+class AdversarySoak(Adversary):
+    stride = 1
