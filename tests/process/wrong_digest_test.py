@@ -88,6 +88,7 @@ class WrongStateAndCrash(_WrongState):
     def assert_right_alone(self, node):
         """No peer runs that could show the difference again."""
         node.start(wrap=())
+        node.says("listens on")  # A client gives up early on a port that refuses connections.
         served = self.cluster.get("last", "--stale", "--node", str(node.id), "--timeout", "60")
         self.assertEqual(served, b"below the base")
         self.assertEqual(len(list(node.data.glob("quarantine/state*"))), 1)
