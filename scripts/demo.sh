@@ -115,7 +115,12 @@ start_recording() {
   done
 }
 
+# stop_recording NODE: ends the recording once it has the events of this restarted node.
 stop_recording() {
+  local tries=100
+  until grep -q "^node $1 answers" "$scratch/recorder" || ((--tries == 0)); do
+    sleep 0.1
+  done
   kill "$recorder" 2>/dev/null || true
   wait "$recorder" || broken "\`cairn trace\` has failed: $(<"$scratch/recorder")"
   recorder=
@@ -209,7 +214,7 @@ for part in 1 2 3 4; do
 done
 value=$("$cairn" get demo/40 --stale --node "$dead") || broken "node $dead does not have demo/40."
 detail "read from node $dead alone: demo/40 = $value"
-stop_recording
+stop_recording "$dead"
 
 leader=$(await --leader)
 mapfile -t others < <(for id in 1 2 3 4 5; do [[ $id == "$leader" ]] || echo "$id"; done)
