@@ -90,7 +90,8 @@ Status IndexKeeper::OpenStored() {
   if (!fits) {
     return Status::Integrity("the index of versions does not match the chain");
   }
-  reclaimed_for_ = 0;  // The last process run may have ended before the files had shrunk.
+  // The last process run may have ended before the files had shrunk. A new index has nothing to free.
+  reclaimed_for_ = index.slot() == 0 && index.floor() == 0 ? base : 0;
   table_ = table.value();
   index_ = std::move(index);
   opened_at_ = base;
@@ -104,12 +105,11 @@ Result<api::RangePart> IndexKeeper::Read(const api::RangeCall& range, const kv::
   const Micros now = env_->clock->Now();
   Result<api::RangePart> part = history_.Read(range, limits);
   const bool lags = Lags(part.status());
-  // Previous values that have needed the index once will probably need it again.
-  if (range.with_previous && (lags || now < current_until_)) {
-    KeepCurrent();
-  }
   if (!lags) {
     return part;
+  }
+  if (range.with_previous) {  // The next previous values will probably need the index, too.
+    KeepCurrent();
   }
   needed_until_ = now + kIndexNeededFor;
   // While other calls wait, only Work extends the index, so a turn's cost does not grow with their number.
@@ -190,7 +190,7 @@ Status IndexKeeper::Extend() {
     return block.status();
   }
   if (index_.slot() < base_slot()) {
-    return index_.Seed(history_.base(), block.value()->hash, 4 * env_->sizes.swept_rows);
+    return index_.Seed(history_.base(), block.value()->hash, env_->sizes.swept_rows);
   }
   index_.AddSome(*block.value(), *env_->machine);
   return Status::Ok();

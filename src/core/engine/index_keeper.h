@@ -53,8 +53,10 @@ class IndexKeeper {
   [[nodiscard]] Slot HighestBase() const;
   /// Whether the index has rows below the base. The loop should then turn often.
   [[nodiscard]] bool IsSweeping() const;
-  /// Whether the index is below the base. It keeps its old rows until WorkAhead or a call has seeded it.
-  [[nodiscard]] bool IsSeeding() const { return IsSweeping() && index_.slot() < base_slot(); }
+  /// Whether the index is below the base, and keeps old rows until WorkAhead or a call has seeded it.
+  [[nodiscard]] bool IsSeeding() const {
+    return IsSweeping() && index_.slot() < base_slot() && reclaimed_for_ != base_slot();
+  }
   /// Whether the index will still free disk space.
   [[nodiscard]] bool IsReclaiming() const;
 
@@ -88,7 +90,7 @@ class IndexKeeper {
   const Environment* env_;
   RangeReplies* replies_;
   kv::Table* table_ = nullptr;  // Null until the index is open.
-  kv::MemoryTable blank_;       // Until then, the index stands on this table, which stays empty.
+  kv::MemoryTable blank_;       // Until then, the index uses this table, which stays empty.
   kv::VersionIndex index_{&blank_};
   kv::History history_;
   bool is_wanted_ = false;  // A client has read the history.

@@ -145,6 +145,13 @@ TEST_F(EngineReadsTest, AnIndexBelowANewBaseIsDeletedIfNoCallHasNeededIt) {
   EXPECT_FALSE(index_.IsSeeding());
   EXPECT_FALSE(index_.IsReclaiming());
   EXPECT_EQ(TurnsFor({.view = api::View::kChanges, .revision = 6}), 1);
+
+  host_.base.scan = [](auto&&...) { return Status::Other("the seeding gets no further"); };
+  index_.WorkAhead([] { return true; });
+  Turn();
+  ASSERT_TRUE(host_.index);
+  EXPECT_FALSE(index_.IsSeeding()) << "a busy node does not continue what one idle turn began";
+  EXPECT_FALSE(index_.IsReclaiming());
 }
 
 TEST_F(EngineReadsTest, OnlyAWatchOfPreviousValuesKeepsTheIndexUpToDate) {
