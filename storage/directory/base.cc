@@ -1,10 +1,14 @@
 #include "storage/directory/base.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/files/files.h"
+#include "storage/files/pacing.h"
 
 namespace cairn::storage {
 namespace {
@@ -61,6 +65,13 @@ Status DeleteDerived(const std::string& directory, const std::string& name) {
   Status status = exists.ok() ? DeleteTree(unfinished) : exists.status();
   if (status.ok() && exists.value()) {
     status = MoveDurably(path, unfinished);
+    if (const auto names = ListNames(unfinished); status.ok() && names.ok()) {
+      for (const std::string& file : names.value()) {
+        const std::string file_path = std::filesystem::path(unfinished) / file;
+        const GradualDeletion gradual(file_path);
+        (void)::unlink(file_path.c_str());  // DeleteTree reports what is left.
+      }
+    }
     status = status.ok() ? DeleteTree(unfinished) : status;
   }
   return status;

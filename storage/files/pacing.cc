@@ -27,9 +27,12 @@ constexpr Micros kInflowWindow = kSecond / 4;
 /// A compaction may write several times the inflow.
 constexpr double kPaceOverInflow = 8;
 constexpr double kSlowestPace = 64;  // MiB a second
+/// With fewer commits a second, the pauses shrink in proportion: the disk is mostly free.
+constexpr double kManyCommits = 200;
 constexpr Micros kDeletionSpeedup = 5;
 
 std::atomic<double> inflow_in_window = 0;  // bytes
+std::atomic<double> commits_in_window = 0;
 std::atomic<Micros> last_inflow = 0;
 
 void SleepMicros(Micros time) { std::this_thread::sleep_for(std::chrono::microseconds(time)); }
@@ -94,6 +97,7 @@ void NoteInflow(std::size_t bytes, Micros now) {
   const Micros age = now - std::min(now, last_inflow.exchange(now));
   const double decay = std::exp(-static_cast<double>(age) / kInflowWindow);
   inflow_in_window = inflow_in_window * decay + static_cast<double>(bytes);
+  commits_in_window = commits_in_window * decay + 1;
 }
 
 Micros TimePerMebibyte(Micros now) {
@@ -101,7 +105,8 @@ Micros TimePerMebibyte(Micros now) {
     return 0;
   }
   const double inflow = inflow_in_window / kMebibyte * kSecond / kInflowWindow;
-  return static_cast<Micros>(kSecond / std::max(kSlowestPace, kPaceOverInflow * inflow));
+  const double share = std::min(1.0, commits_in_window * kSecond / kInflowWindow / kManyCommits);
+  return static_cast<Micros>(share * kSecond / std::max(kSlowestPace, kPaceOverInflow * inflow));
 }
 
 void Pacer::Wrote(std::size_t bytes) {

@@ -3,7 +3,7 @@
 // tens of megabytes of them. All databases of a process share one disk, and so one pace.
 //
 // The pace follows the inflow, which is the rate of committed bytes, so that background work keeps up with
-// any load. Without commits, nothing is paced.
+// any load. Rare commits slow it less, and without commits nothing is paced.
 //
 // RocksDB's rate limiter can't change its rate safely while large values are written, and its SstFileManager
 // also shrinks files that another process reads. So this file wraps RocksDB's file system instead.

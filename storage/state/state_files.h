@@ -31,7 +31,7 @@ class BackgroundTrouble final : public rocksdb::EventListener {
 /// Bytes. Values of this size and above stand in files of their own, and the tables have their
 /// places.
 inline constexpr std::size_t kLargeValue = 4096;
-/// The same for a state with separate values (separate_values.h), whose scans don't have to load them.
+/// Replaces kLargeValue in a state with separate values (separate_values.h), whose scans skip them.
 inline constexpr std::size_t kLargeSeparateValue = 1024;
 
 /// RocksDB options for a state that has no log.

@@ -91,7 +91,7 @@ class Overlay {
   [[nodiscard]] std::size_t size() const { return count_; }
   /// The number of bytes of memory that the entries take.
   [[nodiscard]] std::size_t held_bytes() const { return held_bytes_; }
-  /// The same on average, or 0 if it is empty.
+  /// Returns the average memory of an entry, or 0 if there is none.
   [[nodiscard]] std::size_t BytesPerEntry() const { return empty() ? 0 : held_bytes_ / count_; }
   /// The number of bytes of all changes so far, including repeated changes of a key: the work of a
   /// replay.

@@ -21,7 +21,7 @@ constexpr Micros kDiskComplaintEvery = 60 * kSecond;
 constexpr Micros kSlowMedian = 100'000;
 constexpr Micros kSlowWorst = kSecond;
 /// With less free space, background work must free space as fast as it can.
-constexpr std::uint64_t kRoomForPacing = 4 * kDiskReserveBytes;
+constexpr std::uint64_t kFreeBytesForPacing = 4 * kDiskReserveBytes;
 
 /// "vda1", or "8:1" if the kernel names no device.
 std::string DeviceOf(const std::string& path) {
@@ -53,7 +53,7 @@ DiskWatch::DiskWatch(std::string directory)
     : directory_(std::move(directory)), device_(DeviceOf(directory_)) {}
 
 void DiskWatch::NoteInflow(std::size_t bytes) const {
-  if (has_spare_room_) {
+  if (may_pace_) {
     storage::NoteInflow(bytes, system::MonotonicNow());
   }
 }
@@ -90,7 +90,7 @@ replica::Room DiskWatch::LookForRoom(Micros now, std::uint64_t kept) {
   }
   free_bytes_ = static_cast<std::uint64_t>(disk.f_bavail) * disk.f_frsize;
   room_ = RoomFor(free_bytes_, kept, room_);
-  has_spare_room_ = free_bytes_ >= kept + kRoomForPacing;
+  may_pace_ = free_bytes_ >= kept + kFreeBytesForPacing;
   return room_;
 }
 

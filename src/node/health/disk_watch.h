@@ -39,7 +39,7 @@ class DiskWatch {
   Micros complained_at_ = 0;
   Micros looked_at_ = 0;
   std::uint64_t free_bytes_ = 0;
-  bool has_spare_room_ = false;
+  bool may_pace_ = false;
   replica::Room room_ = replica::Room::kFree;
 };
 

@@ -54,6 +54,14 @@ TEST_F(PacingTest, ThePaceFollowsTheInflowAndEndsWithoutCommits) {
   EXPECT_EQ(TimePerMebibyte(now_ + kSecond / 4), 0U);
 }
 
+TEST_F(PacingTest, ATrickleOfCommitsHardlySlowsBackgroundWork) {
+  for (int i = 0; i < 100; ++i) {
+    NoteInflow(2'000, now_ += kSecond / 20);
+  }
+  EXPECT_GT(TimePerMebibyte(now_), 0U);
+  EXPECT_LT(TimePerMebibyte(now_), kSecond / 500);
+}
+
 TEST_F(PacingTest, AFileShrinksInStepsWhileTheNodeCommits) {
   Commit(1);
   EXPECT_TRUE(DeletesInSteps());
