@@ -18,7 +18,7 @@ import adversary  # noqa: E402
 import attacks  # noqa: E402
 import audits  # noqa: E402
 import statements  # noqa: E402
-from process.adversary_test import Adversary, write_case  # noqa: E402
+from process import adversary_test  # noqa: E402
 from process.audits_test import run_story  # noqa: E402
 from harness.case import ProcessTest  # noqa: E402
 from chain import Chain  # noqa: E402
@@ -102,8 +102,9 @@ class InTheBrowser(ProcessTest):
             return [...document.querySelectorAll('section')].map((one) => one.className)"""))
 
     def test_the_page_refuses_the_forgeries_of_the_adversary(self) -> None:
-        for number, audit in enumerate(list(adversary.audits())[::Adversary.stride]):
-            words, expected = write_case(self.folder / str(number), audit)
+        stride = adversary_test.Adversary.stride
+        for number, audit in enumerate(list(adversary.audits())[::stride]):
+            words, expected = adversary_test.write_case(self.folder / str(number), audit)
             self.ask(audit.true.origin, words)
             self.assertEqual(self.classes(), ["holds" if ok else "fails" for _, ok in expected],
                              str(audit))
