@@ -63,7 +63,11 @@ class Adversary(ProcessTest):
             self.assertEqual(wrong[:5], [], f"{verifier} gave {len(wrong)} wrong verdicts")
 
     def test_after_a_kept_file_only_a_majority_of_its_keys_or_of_later_ones_can_lie(self) -> None:
-        for audit, verdict in self.check(list(adversary.audits())[::self.stride]):
+        # Only a history that grows and replaces a key lets a true block pass for a recovery.
+        audits = [audit for number, audit in enumerate(adversary.audits())
+                  if number % self.stride == 0 or len(audit.true.lists[0].keys) == 1
+                  and any(each.kind == "rekey" for each in audit.true.lists)]
+        for audit, verdict in self.check(audits):
             first, *later = ({"slot": each.slot, "nodes": [int(key[0]) for key in each.keys]}
                              for each in audit.true.lists[audit.trusted:])
             smallest = min(later, key=lambda each: len(each["nodes"]), default=None)
