@@ -198,7 +198,7 @@ Status IndexKeeper::Extend() {
 
 bool IndexKeeper::SweepOnce() {
   // If the base moves during each pass, the next pass would always begin before the files shrink.
-  if (!IsSweeping() || IsSeeding() || IsReclaimDue() || table_->MayWait()) {
+  if (!IsSweeping() || index_.slot() < base_slot() || IsReclaimDue() || table_->MayWait()) {
     return false;
   }
   index_.Sweep(base_slot(), env_->sizes.swept_rows);
