@@ -1,7 +1,9 @@
 #include "client/proof_client.h"
 
 #include <algorithm>
+#include <charconv>
 #include <optional>
+#include <string_view>
 #include <utility>
 
 #include "api/operation.h"
@@ -175,11 +177,19 @@ Status ProofClient::ExplainNoChanges(Revision first, const Status& refusal) {
   if (const Status head = HeadSince(0, 0).status(); head.code() == Code::kIntegrity) {
     return head;
   }
-  return refusal.code() == Code::kUsage
+  // Only the node's message has its first kept revision (ChangeScan::CheckSpan).
+  constexpr std::string_view kPruned = "the changes before revision ";
+  const std::string& message = refusal.message();
+  Revision kept = 0;
+  if (const std::size_t at = message.find(kPruned); at != std::string::npos) {
+    std::from_chars(message.data() + at + kPruned.size(), message.data() + message.size(), kept);
+  }
+  return first == 0 || kept <= first
              ? refusal
-             : Status(Code::kCompacted, refusal.message() + "; the audit continues at revision " +
-                                            std::to_string(first) +
-                                            ", and a later --from leaves a gap");
+             : Status(refusal.code(),
+                      message + " with --from " + std::to_string(kept) +
+                          ". That leaves a gap in the audit, so verify with --accept-gap " +
+                          std::to_string(first) + "-" + std::to_string(kept - 1));
 }
 
 Status ProofClient::Entries(api::EntriesQuery query,

@@ -193,6 +193,8 @@ class Continuation:
     first: tuple[int, list[int]]  # The last list of signers in the kept file.
     smallest: Optional[tuple[int, list[int]]] = None  # Of the later lists.
     unlinked: tuple[int, ...] = ()  # The sizes of the heads on the way that had no path.
+    recovery: Optional[str] = None  # The last one that the kept file claims.
+    base: Optional["Proven"] = field(default=None, repr=False)  # The proof's predecessor.
 
 
 @dataclass(frozen=True)
@@ -894,15 +896,16 @@ def _read_older(reader: _Reader) -> tuple[int, Optional[bytes], list[bytes]]:
 
 
 def _new_audit(step: _Step) -> str:
-    return ("; if your operator confirms that value, verify a new head with --accept-recovery"
-            f" {step.name}, and start a new audit after it")
+    return (f"; if your operator confirms the recovery {step.name}, verify a new head with that"
+            " value as --accept-recovery, and start a new audit after it")
 
 
 def _check_extends(proven: Proven, base: Head, accept_unlinked: Sequence[int]) -> tuple[int, ...]:
     """Checks that the history extends the head. Returns its size if the path is missing."""
     head, root = f"the head of {base.size} blocks", _root_at(proven, base.size)
-    _need(proven.head.size >= base.size, f"it is older than {head} that you have kept; if it is a"
-          " new proof, the cluster has lost or withholds blocks")
+    _need(proven.head.size >= base.size, f"it is older than {head} that you have kept; for an"
+          " earlier proof, name the audit's first file as --after; if it is a new proof, the"
+          " cluster has lost or withholds blocks")
     _need(root in (None, base.root),
           f"its history excludes {head} that you have kept: somebody rewrote it")
     size = proven.after[0]
@@ -940,7 +943,7 @@ def _continue(proven: Proven, base: Proven, accept_unlinked: Sequence[int]) -> P
         before, step.is_accepted = step, False
         if not smallest or len(step.signers) < len(smallest[1]):
             smallest = step.block.slot, sorted(step.signers)
-    return replace(proven, continued=replace(base.continued, smallest=smallest,
+    return replace(proven, continued=replace(base.continued, smallest=smallest, base=base,
                                              unlinked=base.continued.unlinked + unlinked))
 
 
@@ -950,10 +953,14 @@ def _verify_after(parts: Iterable[Any], cluster_key: str, kept: Proven, accepted
     def check(proven: Proven) -> Proven:
         sizes = proven.after[0], (proven.older or (0,))[0], proven.head.size, kept.head.size
         proven = _continue(proven, next(filter(None, map(bases.get, sizes))), accept_unlinked)
-        bases.setdefault(proven.head.size, proven)
+        stored = bases.setdefault(proven.head.size, proven)
+        if _continues(stored, proven) and stored.signers.last < proven.signers.last:
+            bases[proven.head.size] = proven
         return _under_head(proven, known) if known else proven
 
-    first = Continuation(kept, (kept.signers.last, sorted(kept.signers.keys)))
+    claimed = (step.name for step in reversed(kept.signers.steps.values()) if step.is_accepted)
+    first = Continuation(kept, (kept.signers.last, sorted(kept.signers.keys)),
+                         recovery=next(claimed, None))
     bases = {kept.head.size: replace(kept, continued=first)}
     # The proof's own recoveries only lead through it. _continue() does not rely on them.
     results = [_attempt(_open, part, cluster_key, accepted, True) for part in parts]
@@ -1038,7 +1045,7 @@ def group_parts(proofs: Sequence[Proven]) -> list[list[int]]:
     for family in families.values():
         if all(proofs[i].continued and proofs[i].changes for i in family):
             groups.append(sorted(family, key=lambda i: (stated[i].begin, stated[i].revision,
-                                                        proofs[i].head.size)))
+                                                        proofs[i].head.size, proofs[i].head.time)))
             continue
         lowest = min((stated[i].next for i in family if stated[i].next), default=None)
         parts = [i for i in family if stated[i].next or lowest and _start(stated[i]) >= lowest]
@@ -1057,12 +1064,21 @@ def _ordered(parts: Sequence[Proven]) -> list[Proven]:
     is_audit = all(part.continued and part.changes for part in parts)
     flaw = len(parts) > 1 and _flaw([part.entries or part.changes for part in parts], is_audit)
     _need(not flaw, str(flaw))
-    # Two proofs may both extend the kept head and still exclude each other.
-    for head, part in zip((part.head for part in parts), parts[1:]):
-        root = _root_at(part, head.size)
-        _need(not part.continued or (root == head.root if root else part.after[0] == head.size),
-              f"a part was not made after the part before it, whose head has {head.size} blocks")
+    for before, part in zip(parts, parts[1:]):
+        if part.continued and part.continued.base:
+            _check_joint(before, part, part.continued.base)
     return parts
+
+
+def _check_joint(before: Proven, part: Proven, base: Proven) -> None:
+    """Two proofs may both extend the kept head and still exclude each other, and the first may show
+    that the kept file's keys are retired. Under the same head, no list can be invented."""
+    head, trusted = before.head, before.signers.last
+    same = [each for each in (part, base)
+            if (each.head.size, each.head.root) == (head.size, head.root)]
+    _need(same, f"a part was not made after the part before it, whose head has {head.size} blocks")
+    _need(same[0].signers.last >= trusted, f"a part lacks the keys of slot {trusted}, which signed"
+          " the part before it: it may be forged with retired keys")
 
 
 def _last_proof(parts: list[Proven]) -> list[Proven]:
@@ -1082,7 +1098,8 @@ def _gaps(parts: Sequence[Proven]) -> list[tuple[int, int]]:
 
 def _accept(gap: tuple[int, int], accepted: Sequence[tuple[int, int]], text: str) -> str:
     _need(any(first <= gap[0] and gap[1] <= last for first, last in accepted), text.format(*gap)
-          + "; add their proof, or if they are pruned, --accept-gap {}-{}".format(*gap))
+          + "; pass all earlier proofs too, with the audit's first file as --after. Only if those"
+          " revisions were pruned before an audit, add --accept-gap {}-{}".format(*gap))
     return text.format(*gap)
 
 
@@ -1103,8 +1120,12 @@ def _check_append_only(changes: Changes, accepted: set[tuple[int, bytes]],
                        f" {event.revision}\n"
                        for event in events if (event.revision, event.key) not in accepted)
     _need(not findings, f"{findings}to accept a known change, add --accept-change REVISION:KEY")
+    later = next((event.revision for event in changes.items
+                  if event.revision > changes.skipped_after), changes.revision + 1)
     _need(not changes.skipped_after,
-          f"the proof lists no overwrite or delete{RESTORED}{changes.skipped_after}")
+          f"the proof lists no overwrite or delete{RESTORED}{changes.skipped_after}; to audit only"
+          f" the later changes, get a new proof with --from {later}, and verify it with"
+          f" --accept-gap 1-{later - 1}")
     return [f"accepted overwrites and deletes: {len(events)}"] if events else []
 
 
@@ -1264,7 +1285,9 @@ def continuation_text(continued: Continuation) -> str:
     text = (f"the head of {continued.kept.head.size} blocks, trusting a majority of"
             f" {signers(*continued.first)}")
     later = continued.smallest and signers(*continued.smallest)
-    return text + (f" and of each later list; the smallest has {later}" if later else "")
+    text += f" and of each later list; the smallest has {later}" if later else ""
+    return text + (f"; these keys rest on the recovery {continued.recovery}, which your operator"
+                   " must have confirmed" if continued.recovery else "")
 
 
 def describe(proven: Proven) -> list[tuple[str, str]]:
@@ -1433,7 +1456,8 @@ def _proven_json(proven: Proven) -> dict[str, Any]:
         "changes": proven.changes and _changes_json(proven.changes),
         "abandoned": proven.abandoned, "retired": proven.retired, "lines": describe(proven),
         "after": after and {"size": after.kept.head.size, "list": signers(after.first),
-                            "smallest": signers(after.smallest), "unlinked": after.unlinked},
+                            "smallest": signers(after.smallest), "recovery": after.recovery,
+                            "unlinked": after.unlinked},
         "size": head.size, "members": head.members,
         "signers": [{"node": node, "time": at * 10**6} for node, at in sorted(head.signed.items())]}
 
@@ -1454,14 +1478,16 @@ def _name(path: str) -> str:
     return path if path.isprintable() and not INVISIBLE.search(path) else _key(os.fsencode(path))
 
 
-def _fail(options: argparse.Namespace, path: str, error: Exception, is_first: bool = True) -> int:
+def _fail(options: argparse.Namespace, path: str, error: Exception, is_first: bool = True,
+          last: Optional[str] = None) -> int:
     code, kind = _FAILURES[type(error)]
     if options.json:
         # The list of overwrites can be long, so only the first part of a group has all of it.
         message = str(error) if is_first else str(error)[:str(error).find("\n") + 1 or None].strip()
         print(json.dumps({"file": path, "ok": False, "error": kind, "message": message}))
     elif is_first:
-        print(f"cairn_verify.py: {_name(path)}: {error}", file=sys.stderr)
+        start = f"the audit from {_name(path)} to " if last not in (None, path) else ""
+        print(f"cairn_verify.py: {start}{_name(last or path)}: {error}", file=sys.stderr)
     return code
 
 
@@ -1476,7 +1502,8 @@ def _judge(options: argparse.Namespace, paths: list[str], opened: list[Any]) -> 
     for i, path in enumerate(paths):
         group, result = results.get(i, ([i], opened[i]))
         if isinstance(result, Exception):
-            codes.append(_fail(options, path, result, i == group[0]))
+            last = paths[group[-1]] if options.after else None
+            codes.append(_fail(options, path, result, i == group[0], last))
         elif options.json:
             print(json.dumps({"file": path, "ok": True, "error": None, "parts": len(group),
                               "verdict": verdict(result, len(group)) if i == group[0] else None,

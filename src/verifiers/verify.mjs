@@ -759,14 +759,16 @@ async function open(file, clusterKey, recoveries, acceptsAll = false) {
   return proven;
 }
 
-const newAudit = ({ name }) => `; if your operator confirms that value, verify a new head with --accept-recovery ${name}, and start a new audit after it`;
+const newAudit = ({ name }) => `; if your operator confirms the recovery ${name}, verify a new head with that value as --accept-recovery, and start a new audit after it`;
 const listOf = ({ block, signers }) => ({ slot: block.slot, nodes: [...signers.keys()].sort() });
 const lastStep = ({ signers }) => [...signers.steps.values()].at(-1);
+const hasSameHead = (one, other) => one.head.size === other.head.size && same(one.head.root, other.head.root);
 
 /** Checks that the history extends the head. Returns its size in a list if the path is missing. */
 function checkExtends(proven, base, acceptUnlinked) {
   const [head, root, { size }] = [`the head of ${base.size} blocks`, rootAt(proven, base.size), proven.after];
-  need(proven.head.size >= base.size, `it is older than ${head} that you have kept; if it is a new proof, the cluster has lost or withholds blocks`);
+  need(proven.head.size >= base.size, `it is older than ${head} that you have kept; for an earlier proof, name the audit's first file as --after;`
+    + ' if it is a new proof, the cluster has lost or withholds blocks');
   need(!root || same(root, base.root), `its history excludes ${head} that you have kept: somebody rewrote it`);
   need(root || size === base.size, `it was not made after ${head}; ${size ? `add the proof whose head has ${size} blocks` : 'get a new proof with --after'}`);
   need(root || acceptUnlinked.map(BigInt).includes(size), `it has no path from ${head}, as after \`cairn retain --drop-hashes\`,`
@@ -794,7 +796,7 @@ async function checkAfter(proven, base, acceptUnlinked) {
     before = Object.assign(step, { isAccepted: false });
     smallest = smallest?.nodes.length <= step.signers.size ? smallest : listOf(step);
   }
-  return { ...proven, continued: { ...base.continued, smallest, unlinked } };
+  return { ...proven, continued: { ...base.continued, smallest, unlinked, base } };
 }
 
 /**
@@ -808,7 +810,8 @@ async function checkAfter(proven, base, acceptUnlinked) {
  */
 export async function verifyAfter(files, clusterKey, after, { recoveries = [], known, acceptUnlinked = [], keepErrors } = {}) {
   const kept = await open(splitParts(after).at(-1), clusterKey, [], true);
-  const bases = new Map([[kept.head.size, { ...kept, continued: { kept, list: listOf(lastStep(kept)), smallest: null, unlinked: [] } }]]);
+  const recovery = [...kept.signers.steps.values()].findLast(({ isAccepted }) => isAccepted)?.name ?? null;
+  const bases = new Map([[kept.head.size, { ...kept, continued: { kept, list: listOf(lastStep(kept)), smallest: null, recovery, unlinked: [] } }]]);
   const [results, attempt] = [[], (promise) => promise.catch((error) => (keepErrors && error instanceof ProofError ? error : Promise.reject(error)))];
   for (const part of files.flatMap(splitParts)) {
     results.push(await attempt(open(part, clusterKey, recoveries, true)));  // checkAfter() does not rely on the part's own recoveries.
@@ -817,7 +820,8 @@ export async function verifyAfter(files, clusterKey, after, { recoveries = [], k
   for (const [i, part] of opened.sort(([, a], [, b]) => Number(a.head.size - b.head.size || a.after.size - b.after.size))) {
     const base = [part.after, part.older, part.head, kept.head].map((each) => bases.get(each?.size)).find(Boolean);
     results[i] = await attempt(checkAfter(part, base, acceptUnlinked).then((proven) => {
-      bases.set(proven.head.size, bases.get(proven.head.size) ?? proven);
+      const stored = bases.get(proven.head.size) ?? proven;
+      bases.set(proven.head.size, hasSameHead(stored, proven) && stored.signers.last < proven.signers.last ? proven : stored);
       return known ? underHead(proven, known) : proven;
     }));
   }
@@ -881,7 +885,7 @@ export function groupParts(proofs) {
   const stated = proofs.map((proven, index) => ({ ...statedIn(proven), index })).filter(({ items }) => items);
   const groups = groupBy(stated, ({ begin, from, to }) => `${begin && hex(from)} ${hex(to)}`).flatMap((family) => {
     if (family.every(({ index }) => isInAudit(proofs[index]))) {
-      const orderOf = ({ begin, revision, index }) => [...begin, revision, proofs[index].head.size];
+      const orderOf = ({ begin, revision, index }) => [...begin, revision, proofs[index].head.size, proofs[index].head.time];
       return [family.sort((a, b) => compare(orderOf(a), orderOf(b)))];
     }
     const [least] = family.map(({ next }) => next).filter((next) => next.length > 0).sort(compare);
@@ -945,7 +949,8 @@ function gapsOf(parts) {
 }
 
 function acceptGap([first, last], accepted, text) {
-  need(accepted.some((gap) => BigInt(gap[0]) <= first && last <= BigInt(gap[1])), `${text}; add their proof, or if they are pruned, --accept-gap ${first}-${last}`);
+  need(accepted.some((gap) => BigInt(gap[0]) <= first && last <= BigInt(gap[1])), `${text}; pass all earlier proofs too, with the audit's first file`
+    + ` as --after. Only if those revisions were pruned before an audit, add --accept-gap ${first}-${last}`);
   return text;
 }
 
@@ -955,7 +960,7 @@ export function rewrites(items) {
   return items.filter(({ key, digest }) => seen.size === seen.add(key.join()).size || !digest);
 }
 
-function checkAppendOnly({ begin: [first], items, skippedAfter }, changes, gaps) {
+function checkAppendOnly({ begin: [first], items, skippedAfter, revision: end }, changes, gaps) {
   if (first > 1n) {
     acceptGap([1n, first - 1n], gaps, `the proof begins at revision ${first}, so it does not show earlier changes`);
   }
@@ -963,8 +968,20 @@ function checkAppendOnly({ begin: [first], items, skippedAfter }, changes, gaps)
   const findings = events.filter(({ key, revision }) => !accepted.has(`${revision} ${hex(key)}`))
     .map(({ key, digest, revision }) => `the key ${quoteKey(key)} was ${digest ? 'overwritten' : 'deleted'} at revision ${revision}\n`).join('');
   need(!findings, `${findings}to accept a known change, add --accept-change REVISION:KEY`);
-  need(!skippedAfter, `the proof lists no overwrite or delete${RESTORED}${skippedAfter}`);
+  const later = items.find(({ revision }) => revision > skippedAfter)?.revision ?? end + 1n;
+  need(!skippedAfter, `the proof lists no overwrite or delete${RESTORED}${skippedAfter}; to audit only the later changes,`
+    + ` get a new proof with --from ${later}, and verify it with --accept-gap 1-${later - 1n}`);
   return events.length > 0 ? [`accepted overwrites and deletes: ${events.length}`] : [];
+}
+
+/**
+ * Two proofs may both extend the kept head and still exclude each other, and the first may show that the kept file's keys
+ * are retired. Under the same head, no list can be invented.
+ */
+function checkJoint(before, part) {
+  const [start, trusted] = [[part, part.continued.base].find((each) => hasSameHead(each, before)), before.signers.last];
+  need(start, `a part was not made after the part before it, whose head has ${before.head.size} blocks`);
+  need(start.signers.last >= trusted, `a part lacks the keys of slot ${trusted}, which signed the part before it: it may be forged with retired keys`);
 }
 
 /** Joins sorted parts. `last` are those of the last proof. */
@@ -991,11 +1008,8 @@ export async function demand(unsorted, { newest, prefix, absent = [], appendOnly
   const [[first], lastProof] = [parts, parts.slice(0, -1).findLastIndex(({ changes }) => changes?.next.length === 0) + 1];
   const flaw = statedIn(first) && flawOf(parts.map(statedIn), parts.every(isInAudit));
   need(!flaw || (parts.length === 1 && !(appendOnly && first.changes)), flaw);
+  parts.forEach((part, i) => i > 0 && part.continued && checkJoint(parts[i - 1], part));
   for (const [i, part] of parts.entries()) {
-    // Two proofs may both extend the kept head and still exclude each other.
-    const [before, root] = [parts[i - 1]?.head, i > 0 && rootAt(part, parts[i - 1].head.size)];
-    need(!before || !part.continued || (root ? same(root, before.root) : part.after.size === before.size),
-      `a part was not made after the part before it, whose head has ${before?.size} blocks`);
     await checkFile(part, { ...others, maxAge: i < lastProof ? undefined : maxAge });
   }
   applies(first.entries || absent.length === 0, 'An absent key', 'a proof of entries');
@@ -1097,10 +1111,11 @@ export function verdict(proven, { parts = 1 } = {}) {
 }
 
 /** Names the keys whose majority could have lied. Takes the field `continued` of a joined proof. */
-export function continuationText({ kept, list, smallest }) {
+export function continuationText({ kept, list, smallest, recovery }) {
   const signers = ({ slot, nodes }) => `${nodes.length > 1 ? `nodes ${nodes.slice(0, -1).join(', ')} and` : 'node'} ${nodes.at(-1)} at slot ${slot}`;
   return `the head of ${kept.head.size} blocks, trusting a majority of ${signers(list)}`
-    + (smallest ? ` and of each later list; the smallest has ${signers(smallest)}` : '');
+    + (smallest ? ` and of each later list; the smallest has ${signers(smallest)}` : '')
+    + (recovery ? `; these keys rest on the recovery ${recovery}, which your operator must have confirmed` : '');
 }
 
 /** Returns pairs of a label and a line for people, with up to `most` bytes of each value. Show them as text, never as HTML. */

@@ -7,6 +7,7 @@ packages: chromium chromium-driver etcd-client
 """
 
 import pathlib
+import re
 import sys
 import tempfile
 import unittest
@@ -116,6 +117,8 @@ class InTheBrowser(ProcessTest):
                 continue  # The form can't express these demands.
             with self.subTest(" ".join(words)):
                 self.assertEqual(self.ask(key, words), 6 if code == 3 else code)
+                # The page names its own field instead of an option.
+                phrase = re.sub("add --accept-(gap|unlinked) (.*)", r"enter \2 under", phrase)
                 self.assertIn(phrase, self.browser.text("#verdicts"))
         self.ask(key, "log --prefix log/ --append-only".split())
         self.reads(".holds", 'Checked: All keys with the prefix "log/"; Append-only.')
@@ -141,8 +144,8 @@ class InTheBrowser(ProcessTest):
         self.folder = cluster.directory
         words = "month-1.proof month-2.proof --after start.proof --append-only".split()
         self.assertEqual(self.ask(cluster.cairn("key").text.strip(), words), 6)
-        self.browser.click("details:last-child summary")
-        for text in (finding, 'put "log/2" = "bob: access denied"'):
+        for text in (finding, 'put "log/2" = "bob: access denied"', 'to "month-2.proof" has valid',
+                     "enter REVISION:KEY under “Overwrites and deletes”"):
             self.reads(".fails", text)
         self.reads(".rewrite", 'del "log/2"')
         self.picture("story")

@@ -236,7 +236,6 @@ std::vector<std::string> TransactionSamples(std::uint64_t seed) {
           api::EncodeResult({true, {{1, false, {{random.Bytes(9), random.Bytes(9)}}}}})};
 }
 
-/// What was decoded has exactly one encoding, and can be checked, whatever it says.
 const chain::ProofStage& SharedProofStage() {
   static const chain::ProofStage stage;
   return stage;
@@ -264,6 +263,7 @@ void Audits(std::string_view bytes) {
   }
 }
 
+/// What was decoded has exactly one encoding, and can be checked, whatever it says.
 void Proofs(std::string_view bytes) {
   if (const Result<chain::Proof> proof = chain::ParseProof(bytes); proof.ok()) {
     CAIRN_CHECK(chain::FormatProof(proof.value()) == bytes, "a proof has one encoding");

@@ -36,8 +36,22 @@ def write_case(folder: pathlib.Path, audit: adversary.Audit) -> tuple[list[str],
             [(name, holds) for _, name, holds in cases])
 
 
+def write_months(folder: pathlib.Path,
+                 audit: adversary.Audit) -> Iterator[tuple[list[str], str, bool]]:
+    """Yields the arguments for each second month, its description, and whether it must hold."""
+    folder.mkdir()
+    (folder / "kept").write_text(str(audit.file()), "utf-8")
+    (folder / "first").write_text(audit.months()[0], "utf-8")
+    for number, (file, (name, holds)) in enumerate(audit.second_months().items()):
+        (folder / str(number)).write_text(file, "utf-8")
+        months = [str(folder / "first"), str(folder / str(number))][::-1 if number % 2 else 1]
+        yield ([*months, "--after", str(folder / "kept"), "--cluster-key", audit.true.origin],
+               f"{audit}: {name}", holds)
+
+
 class Adversary(ProcessTest):
     stride = 11  # Of the audits. AdversarySoak takes all.
+    month_stride = 97  # Each second month needs its own run of a verifier.
 
     def verdicts(self, commands: list[list[str]]) -> Iterator[tuple[str, list[str]]]:
         yield "cairn", [run_cairn("prove", "verify", *words).text for words in commands]
@@ -71,8 +85,25 @@ class Adversary(ProcessTest):
             first, *later = ({"slot": each.slot, "nodes": [int(key[0]) for key in each.keys]}
                              for each in audit.true.lists[audit.trusted:])
             smallest = min(later, key=lambda each: len(each["nodes"]), default=None)
+            recovery = next((f"{each.slot}:{audit.true.blocks[each.slot].hash.hex()}"
+                             for each in audit.true.lists[:audit.trusted + 1]
+                             if each.kind == "renewal"), None)
             self.assertEqual(verdict.get("after"), {"size": audit.size, "list": first,
-                                                    "smallest": smallest, "unlinked": []}, verdict)
+                                                    "smallest": smallest, "recovery": recovery,
+                                                    "unlinked": []}, verdict)
+
+    def test_keys_that_a_month_shows_as_retired_cannot_forge_the_next_month(self) -> None:
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        audits = [audit for audit in adversary.audits()
+                  if audit.trusted + 1 < len(audit.true.lists)]
+        cases = [case for number, audit in enumerate(audits[::self.month_stride])
+                 for case in write_months(folder / str(number), audit)]
+        print(len(cases), "second months")
+        for verifier, outputs in self.verdicts([words for words, _, _ in cases]):
+            with self.subTest(verifier):
+                wrong = [name for (_, name, holds), output in zip(cases, outputs, strict=True)
+                         if ("holds, in 2 parts" in output) != holds]
+                self.assertEqual(wrong[:5], [], f"{len(wrong)} wrong verdicts")
 
     def test_the_same_holds_for_the_newest_revision_under_a_whole_known_head(self) -> None:
         # A known head does not replace --accept-recovery, which a renewal may need.
@@ -83,4 +114,4 @@ class Adversary(ProcessTest):
 
 
 class AdversarySoak(Adversary):
-    stride = 1
+    stride, month_stride = 1, 7

@@ -104,6 +104,7 @@ def run_story(test):
     test.assertEqual(cluster.cairn("keys", "init").code, 0)
     done = run_section(test, cluster.form(), heading)
     finding = re.search("the key .* was deleted.*", section(page("use/proofs.md"), heading))[0]
+    test.assertIn("the audit from month-1.proof to month-2.proof: ", done.err)
     test.assertEqual((done.code, finding in done.err), (6, True), done)
     return cluster, finding
 
@@ -116,7 +117,7 @@ class GuideOnProofs(ProcessTest):
         done = subprocess.run(
             [*python_verifier(), *months, "--cluster-key", key], cwd=cluster.directory,
             capture_output=True, text=True)
-        self.assertIn(finding, done.stderr)
+        self.assertIn(f"the audit from month-1.proof to month-2.proof: {finding}", done.stderr)
         accept = re.search("--accept-change [^`]+", page("use/proofs.md"))[0].split()
         for code, output in results_of_all([*months, *accept], key, cluster.directory):
             self.assertEqual(code, 0, output)

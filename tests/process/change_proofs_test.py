@@ -109,6 +109,15 @@ class ChangeProofs(WithProofs, ProcessTest):
         self.assertEqual([exit_code(*trusted), exit_code(*trusted, "--append-only")], [0, 6])
         self.assert_refused(3, "a restore skipped", "--at", "3")
 
+        advice = self.cluster.cairn("prove", "verify", *trusted, "--append-only").err
+        first, gap = re.search(r"--from (\d+), .* --accept-gap (1-\d+)", advice).groups()
+        self.run_ok("head", "-o", self.path("start"), "--accept-recovery", recovery)
+        after = ("--after", self.path("start"))
+        self.run_ok("history", "log/", "--prefix", "--proof", self.path("new"), "--from", first,
+                    *after)
+        self.assertEqual(exit_code(self.path("new"), "--cluster-key", key, *after, "--append-only",
+                                   "--accept-gap", gap), 0)
+
     def test_overwriting_an_imported_key_does_not_pass_for_an_append(self):
         self.cluster.put("log/1", "old")
         self.path("export").write_bytes(self.run_ok("export").out)

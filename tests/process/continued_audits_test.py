@@ -67,11 +67,33 @@ class ContinuedAudits(ProcessTest):
 
         self.cairn("put", "log/0", "unseen")
         self.cairn("prune", "--yes")
-        self.assertIn("revision 7 are pruned", self.audit("mar", "feb", code=3))
+        self.assertRegex(self.audit("mar", "feb", code=3),
+                         "revision 7 are pruned.* --from 7.* --accept-gap 6-6")
         self.assertFalse((self.folder / "mar").exists())
         self.audit("mar", "feb", "--from", "7")
         self.verify(6, "--accept-gap 6-6", "mar", *months)
         self.verify(0, "; no proof shows the revisions 6 to 6;", "mar", *months, "--accept-gap=6-6")
+
+    def test_no_command_with_after_replaces_a_month(self) -> None:
+        self.start(1)
+        self.cluster.put("log/1", "v")
+        self.audit("jan", "start")
+        self.audit("jan", "start")
+        self.cluster.put("log/2", "v")
+        self.audit("feb", "jan")
+        month = (self.folder / "jan").read_bytes()
+        for command in ("head -o", "get log/1 --proof", "receipt --of log/1 -o",
+                        "put k v --receipt", "history log/ --prefix --proof",
+                        "history log/1 --proof"):
+            self.assertIn("name another file",
+                          self.cairn(*command.split(), "jan", "--after", "feb", code=2))
+        self.assertEqual((self.folder / "jan").read_bytes(), month)
+        self.cairn("get", "k", code=3)
+        self.cairn("head", "-o", "start", "--after", "start")
+        self.cairn("head", "-o", "jan")
+        quiet = self.cluster.cairn("history", "log/", "--prefix", "--proof", self.folder / "quiet",
+                                   "--after", self.folder / "feb")
+        self.assertIn("the proof for revision 3 is in", quiet.err)
 
     def test_each_kind_of_proof_continues_a_kept_file(self) -> None:
         self.start(3, http=True)

@@ -10,12 +10,13 @@ import itertools
 from collections.abc import Iterable, Iterator
 
 from chain import IDENTIFY, PUT, Block, Chain, Tree, hashes, record, sha, signers, u8, u64
-from statements import entries, stated
+from statements import changes, entries, stated
 
 Keys = tuple[str, ...]  # The first digit of a key's name is its node.
 THIEF = "7"
 MAX_MEMBERS = 5
 TRUE, FALSE = entries([(b"k", b"v")], b"k", b"k\0"), entries((), b"k", b"k\0")
+FIRST_MONTH, SECOND_MONTH = changes((), last=3, newest=3), changes((), begin=(4, 0))
 
 
 @dataclasses.dataclass(frozen=True)
@@ -49,9 +50,9 @@ class Ledger(Chain):
         self.origin = "cairn/" + self.blocks[2].hash.hex()
         self.history = Tree([sha(b"\0", block.hash) for block in self.blocks])
 
-    def link(self, size: int, root: bytes | None = None) -> bytes:
+    def link(self, size: int, root: bytes | None = None, end: int = 0) -> bytes:
         """The path from the head of that size, for which the proof claims `root`."""
-        path = self.history.consistency(size, self.size)
+        path = self.history.consistency(size, end or self.size)
         return u64(size) + (root or self.root(size)) + hashes(path)
 
     def prove(self, legs: list[list[KeyList]], body: bytes, stolen: Keys | None = None,
@@ -145,6 +146,36 @@ class Audit:
                     if not any(is_majority(some, each.keys)
                                for each in self.true.lists[self.trusted:])]
         return [some for some in harmless if not any(set(some) < set(more) for more in harmless)]
+
+    def months(self) -> tuple[str, "Audit"]:
+        """Returns a genuine first month after the auditor's file, and the audit from that month on.
+        The month ends before the last list, if a list is left for it, and otherwise has all."""
+        lists = self.true.lists
+        count = max(len(lists) - 1, sum(each.slot < self.size for each in lists) + 1)
+        size = lists[:count][-1].slot + 2 if count <= len(lists) else self.size + 1
+        month = self.true.prove(_legs(lists[:count]), FIRST_MONTH, size=size,
+                                link=self.true.link(self.size, end=size))
+        return str(month), Audit(self.true, size, len(lists[:count]) - 1, True)
+
+    def second_months(self) -> dict[str, tuple[str, bool]]:
+        """Maps each second month to its description, and to whether it must hold. It is linked from
+        the auditor's file or from the first month, and has that month's head or a larger one."""
+        later, files = self.months()[1], {}
+        for start, size in itertools.product((self.size, later.size), (later.size, self.true.size)):
+            where = f"a head of {size} blocks after {start}"
+            for stolen, (name, ledger, legs) in itertools.product(later.stolen_sets(),
+                                                                  later._attempts()):
+                # Only a larger head after the month can fork without failing for its history.
+                may_fork = start == later.size < size and ledger.fork >= start
+                if legs[-1][-1].slot < size and (may_fork or ledger is self.true):
+                    link = ledger.link(start, end=size)
+                    if file := ledger.prove(legs, SECOND_MONTH, stolen, size, link):
+                        files[file] = f"{where}, {name}, with the keys {stolen}", False
+            if start == later.size or size == later.size:
+                legs = _legs(each for each in self.true.lists if each.slot < size)
+                link = self.true.link(start, end=size)
+                files[str(self.true.prove(legs, SECOND_MONTH, None, size, link))] = where, True
+        return files
 
     def _links(self, ledger: Ledger) -> list[bytes]:
         if not self.has_paths:

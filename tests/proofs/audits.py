@@ -143,9 +143,9 @@ def _signatures():
 
 def _months(true, restored, renewed):
     """Proofs of changes, each of which was made after the one before. The first head is "at9"."""
-    def month(size, after, first, last, *events, history=true, newest=None, **span):
+    def month(size, after, first, last, *events, history=true, newest=None, slots=None, **span):
         body = changes(events, (first, 0), last=last, newest=newest or last, **span)
-        return history.prove(size, body, after=after)
+        return history.prove(size, body, slots=slots, after=after)
 
     a, b, c = (b"log/a", 2, b"1"), (b"log/b", 5, b"2"), (b"log/c", 8, b"3")
     fork, absent = History(GROWTH, color=b"black"), entries((), b"k", b"k\0")
@@ -166,6 +166,13 @@ def _months(true, restored, renewed):
         "skippedmar": month(60, 40, 7, 9, skipped=7), "overlapmar": month(60, 40, 6, 9),
         "apr": month(70, 60, 10, 11), "forkmar": month(60, 40, 7, 9, history=fork),
         "siblingmar": month(60, 14, 7, 9, history=fork), "shortmar": month(39, -40, 7, 9),
+        "stalequiet": month(40, 40, 7, 6, history=stale),
+        "shortfeb": month(40, 9, 1, 6, a, b), "samehead": month(40, 9, 7, 9),
+        "oldkeys": month(40, 9, 7, 9, slots=[2]), "oldkeysmar": month(60, 40, 7, 9, slots=[2]),
+        "stripped": true.prove(40, slots=[2], after=9),
+        "forkhead": History({}, color=b"black").prove(40, after=9),
+        "forkdropped": month(60, -40, 7, 9, history=History({}, color=b"black")),
+        "skippedput": month(60, 40, 7, 20, c, (b"log/d", 18, b""), skipped=8),
         "restoredmar": restored.prove(60, absent, after=25),
         "recoveredmar": History(GROWTH | {30: ("2r", "3r")}, "keys").prove(60, absent, after=25),
         "renewedmar": renewed.prove(60, absent, after=25),
@@ -180,6 +187,8 @@ UNCOVERED = "does not cover"
 UNTIED = "holds; it is not tied to the known head\n"
 UNCONFIRMED = "no majority of the known head's keys confirms its keys"
 AUDIT = "--after at9 --prefix log/ --append-only --newest"
+LACKS = "a part lacks the keys of slot 14, which signed the part before it"
+EARLIER = "pass all earlier proofs too, with the audit's first file as --after"
 GAP = "no proof shows the revisions 7 to 8"
 # The arguments, the exit code, and a part of the output.
 CASES = (
@@ -297,7 +306,7 @@ CASES = (
      " --accept-change 9:log/b", 6, '"log/a" was overwritten at revision 9'),
     (f"jan feb badmar apr {AUDIT} --accept-change 7:log/a --accept-change 8:log/b"
      " --accept-change 9:log/a", 0, "holds, in 5 parts; accepted overwrites and deletes: 3\n"),
-    ("prunedmar --after feb", 6, "or if they are pruned, --accept-gap 7-8"),
+    ("prunedmar --after feb", 6, "pruned before an audit, add --accept-gap 7-8"),
     (f"jan feb prunedmar apr {AUDIT} --accept-gap 7-7", 6, GAP),
     (f"jan feb prunedmar apr {AUDIT} --accept-gap 7-8", 0, f"holds, in 5 parts; {GAP}\n"),
     (f"jan feb droppedmar {AUDIT} --accept-unlinked 14", 6, "add --accept-unlinked 40"),
@@ -307,6 +316,21 @@ CASES = (
     ("recoveredmar --after at25head", 6, "keys of slot 30, as after `cairn key recover`"),
     ("renewedapr", 6, "30:"), ("renewedmar renewedapr --after at25head", 0, "holds\n"),
     ("renewedapr --after renewedmar", 0, "nodes 2 and 3 at slot 30"),
+    *((f"{months} {AUDIT}", code, output)
+      for pair, code, output in (("shortfeb samehead", 0, "holds, in 2 parts\n"),
+                                 ("shortfeb oldkeys", 6, LACKS))
+      for months in (pair, " ".join(pair.split()[::-1]))),
+    ("stripped shortfeb oldkeysmar --after at9", 6, "it lacks the keys of slot 14"),
+    ("stripped shortfeb mar --after at9", 0, "holds, in 2 parts\n"),
+    ("forkhead shortfeb forkdropped --after at9 --accept-unlinked 40", 6, "after the part before"),
+    ("restored --after restored", 0, "; these keys rest on the recovery 30:"),
+    ("restoredmar --after at25head", 6, "if your operator confirms the recovery 30:"),
+    *((f"jan feb {pair} {AUDIT} --max-age 1000000000", 0, "holds, in 5 parts\n")
+      for pair in ("quiet stalequiet", "stalequiet quiet")),
+    ("mar --after feb --append-only", 6, EARLIER), ("shortfeb mar --append-only", 6, EARLIER),
+    ("jan feb mar --after feb", 6, "for an earlier proof, name the audit's first file as --after"),
+    (f"jan feb skippedput {AUDIT}", 6, "with --from 18, and verify it with --accept-gap 1-17"),
+    ("skipped --append-only", 6, "with --from 10, and verify it with --accept-gap 1-9"),
     ("skipsrenewal --after at14 RENEWAL", 6, "lacks the keys of slot 12"),
 )
 

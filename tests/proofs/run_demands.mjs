@@ -35,7 +35,7 @@ async function judge(parts, values, known) {
     key, author, slot, prefix, absent, newest, maxAge, appendOnly, acceptChanges, acceptGaps, value: value && readFileSync(value),
   });
   if (values.json) {
-    const { kept, ...after } = proven.continued ?? {};
+    const { kept, ...after } = { ...proven.continued, base: undefined };
     return `${JSON.stringify({ ok: true, after: kept && { size: kept.head.size, ...after } }, (_, each) => (typeof each === 'bigint' ? Number(each) : each))}\n`;
   }
   return values.continues ? compareHeads(known, proven)

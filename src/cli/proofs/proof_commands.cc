@@ -9,6 +9,7 @@
 #include <ostream>
 #include <set>
 #include <system_error>
+#include <tuple>
 #include <utility>
 
 #include "api/operation.h"
@@ -70,6 +71,25 @@ bool FileExists(const std::string& file) {
   return std::filesystem::exists(storage::AbsolutePath(file), ignored);
 }
 
+/// Returns kUsage if the file has a proof of changes that `statement` does not repeat from its start.
+/// After a prune, nobody can make that proof again.
+Status CheckKeepsChanges(const std::string& file,
+                         const std::optional<chain::Statement>& statement) {
+  const Result<chain::Proof> proof = std::move(ReadParts(file).front());
+  const Result<chain::Statement> old = proof.ok() && proof->statement
+                                           ? chain::DecodeStatement(proof->statement->body)
+                                           : Result<chain::Statement>(chain::Statement{});
+  const auto start_of = [](const chain::Question& q) {
+    return std::tie(q.kind, q.from, q.to, q.begin);
+  };
+  return !old.ok() || !old->is_changes() ||
+                 (statement && start_of(statement->question) == start_of(old->question))
+             ? Status::Ok()
+             : Status::Usage(file + " has the proof of the changes from revision " +
+                             std::to_string(old->question.begin.revision) +
+                             " on, which an audit may still need; name another file");
+}
+
 void PrintNews(const Invocation& verb, const client::HeadMemory::Met& met) {
   if (!met.news.empty()) {
     *verb.streams.err << met.news << "\n";
@@ -87,6 +107,11 @@ int WriteProof(const Invocation& verb, const std::string& op,
     return Reject(
         verb, op,
         Status::Usage(file + " is not a regular file; name a file, or omit -o to print the proof"));
+  }
+  if (met.ok() && !file.empty() && met->proof.after.size != 0) {
+    if (const Status kept = CheckKeepsChanges(file, std::nullopt); !kept.ok()) {
+      return Reject(verb, op, kept);
+    }
   }
   const std::string bytes = met.ok() ? chain::FormatProof(met->proof) : "";
   const Status written = met.ok() && !file.empty()
@@ -451,6 +476,11 @@ struct SavedParts {
 /// With --after, all parts go into one file, which is saved with the last part.
 Status SavePart(const Words& words, const client::HeadMemory::Met& part, SavedParts* all) {
   const chain::Statement& statement = *part.proven.statement;
+  if (!words.trust.after.empty() && all->audit.empty()) {
+    if (Status kept = CheckKeepsChanges(words.file, statement); !kept.ok()) {
+      return kept;
+    }
+  }
   all->audit += chain::FormatProof(part.proof);
   if (all->audit.size() > chain::kMaxAuditBytes) {
     return {Code::kTooLarge,
@@ -491,16 +521,16 @@ int ReportSaved(const Invocation& verb, const char* op, bool of_changes, bool is
     }
     *verb.streams.out << text::Dump(json) << "\n";
   } else {
-    *verb.streams.err << (!is_absent   ? ""
-                          : of_changes ? "the key has no changes; "
-                                       : "there is no such key; ")
-                      << "the proof for revision"
-                      << (of_changes ? "s " + std::to_string(all.first) + " to " : " ")
-                      << all.revision << " is in " << all.files.front()
-                      << (all.files.size() == 1
-                              ? ""
-                              : " and its further parts up to " + all.files.back())
-                      << "; to verify it, you need the cluster key " << all.cluster_key << "\n";
+    *verb.streams.err
+        << (!is_absent   ? ""
+            : of_changes ? "the key has no changes; "
+                         : "there is no such key; ")
+        << "the proof for revision"
+        << (of_changes && all.first <= all.revision ? "s " + std::to_string(all.first) + " to "
+                                                    : " ")
+        << all.revision << " is in " << all.files.front()
+        << (all.files.size() == 1 ? "" : " and its further parts up to " + all.files.back())
+        << "; to verify it, you need the cluster key " << all.cluster_key << "\n";
   }
   return Written(verb.streams, is_absent ? Code::kNotFound : Code::kOk);
 }
@@ -546,9 +576,9 @@ int GetWithProof(const Invocation& verb, const Words& words, bool of_changes) {
 int PutWithReceipt(const Invocation& verb, const Words& words,
                    int (*put)(const Invocation&, const Words&)) {
   const Result<chain::Trusted> trusted = GivenTrust(words.trust);
-  if (const Status usable =
-          trusted.ok() ? CheckProofPath(words.receipt, "receipt") : trusted.status();
-      !usable.ok()) {
+  Status usable = trusted.ok() ? CheckProofPath(words.receipt, "receipt") : trusted.status();
+  usable = usable.ok() && trusted->kept ? CheckKeepsChanges(words.receipt, std::nullopt) : usable;
+  if (!usable.ok()) {
     return Reject(verb, "put", usable);
   }
   if (const int failed = put(verb, words); failed != 0) {

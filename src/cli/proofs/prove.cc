@@ -324,8 +324,12 @@ Code PrintVerdicts(const Streams& streams, const char* command, const ProveWords
     if (words.json) {
       *streams.out << text::Dump(ProvenJson(path, file, words.demands, group, is_first)) << "\n";
     } else if (is_first && !group.status.ok()) {
-      *streams.err << "cairn prove " << command << ": " << text::Printable(path) << ": "
-                   << text::EscapeInvisible(group.status.message()) << "\n";
+      const bool is_audit = file.ok() && file->proven.continued;
+      const std::string& last = is_audit ? files[index[group.parts.back()]].path : path;
+      *streams.err << "cairn prove " << command << ": "
+                   << (last == path ? "" : "the audit from " + text::Printable(path) + " to ")
+                   << text::Printable(last) << ": " << text::EscapeInvisible(group.status.message())
+                   << "\n";
     } else if (is_first) {
       *streams.out << text::Printable(path) << " " << VerdictText(words.demands, group) << "\n"
                    << ContinuationText(*group.parts.back());

@@ -84,6 +84,10 @@ std::string ContinuationText(const chain::Proven& proven) {
          (after.smallest
               ? " and of each later list; the smallest has " + SignersText(*after.smallest)
               : "") +
+         (after.recovery
+              ? "; these keys rest on the recovery " + chain::FormatRecovery(*after.recovery) +
+                    ", which your operator must have confirmed"
+              : "") +
          "\n";
 }
 
@@ -95,6 +99,8 @@ text::Json ContinuationJson(const chain::Proven& proven) {
   return {{"size", after.size},
           {"list", SignersJson(after.list)},
           {"smallest", after.smallest ? SignersJson(*after.smallest) : text::Json()},
+          {"recovery",
+           after.recovery ? text::Json(chain::FormatRecovery(*after.recovery)) : text::Json()},
           {"unlinked", after.unlinked}};
 }
 

@@ -16,8 +16,9 @@ ListSummary SummaryOf(const ProvenList& list) {
 }
 
 std::string NewAuditAdvice(const ProvenList& recovery) {
-  return "; if your operator confirms that value, verify a new head with --accept-recovery " +
-         FormatRecovery({recovery.slot, recovery.hash}) + ", and start a new audit after it";
+  return "; if your operator confirms the recovery " +
+         FormatRecovery({recovery.slot, recovery.hash}) +
+         ", verify a new head with that value as --accept-recovery, and start a new audit after it";
 }
 
 Status CheckNoRestore(const ProvenList& base, const Proven& proven) {
@@ -79,7 +80,11 @@ Status CheckLists(const ProvenList& base, const Proof& proof, Proven* proven) {
 Audit::Audit(Trusted trusted) : trusted_(std::move(trusted)) {
   const Head& head = trusted_.kept->head.head;
   const ProvenList& list = trusted_.kept->lists.back();
-  bases_[head.size] = {head, list, {head.size, SummaryOf(list)}};
+  Continuation continued{head.size, SummaryOf(list)};
+  for (const ProvenList& each : trusted_.kept->lists) {
+    continued.recovery = each.accepted ? Recovery(each.slot, each.hash) : continued.recovery;
+  }
+  bases_[head.size] = {head, list, std::move(continued)};
 }
 
 Result<Proven> Audit::Check(const Proof& proof) {
@@ -96,14 +101,20 @@ Result<Proven> Audit::Check(const Proof& proof) {
   Proven proven = std::move(checked).value();
   const Base& base = BaseOf(proven);
   proven.continued = base.continued;
+  proven.continued->base = base.head;
+  proven.continued->base_list = base.list.slot;
+  proven.continued->last_list = proven.lists.back().slot;
   Status status = CheckNoRestore(base.list, proven);
   status = status.ok() ? CheckHistory(base.head, &proven) : status;
   status = status.ok() ? CheckLists(base.list, proof, &proven) : status;
   if (!status.ok()) {
     return status;
   }
-  const Head& head = proven.head.head;
-  bases_.try_emplace(head.size, Base{head, proven.lists.back(), *proven.continued});
+  const Base own{proven.head.head, proven.lists.back(), *proven.continued};
+  Base& stored = bases_.try_emplace(own.head.size, own).first->second;
+  if (stored.head == own.head && stored.list.slot < own.list.slot) {
+    stored = own;
+  }
   if (proven.statement && proven.statement->is_changes()) {
     proven.continued->next_revision =
         NextRevision(proven.statement->question.from, proven.statement->question.to);
@@ -134,9 +145,10 @@ Status Audit::CheckHistory(const Head& base, Proven* proven) const {
   const std::string size = std::to_string(base.size);
   const std::string head = "the head of " + size + " blocks";
   if (proven->head.head.size < base.size) {
-    return Status::Integrity("it is older than " + head +
-                             " that you have kept; if it is a new proof, the cluster has lost or "
-                             "withholds blocks");
+    return Status::Integrity(
+        "it is older than " + head +
+        " that you have kept; for an earlier proof, name the audit's first file as --after; if it "
+        "is a new proof, the cluster has lost or withholds blocks");
   }
   if (const std::optional<Hash> root = proven->RootAt(base.size)) {
     return root == base.root ? Status::Ok()

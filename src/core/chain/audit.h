@@ -8,6 +8,7 @@
 //
 // CheckProof adds that a majority of the last list has signed the head and the statement. So a false proof
 // needs a majority of the kept list, or of a later true one. tests/proofs/adversary.py tries all other sets.
+// GroupParts (core/chain/demands.h) also applies both rules between each joined part and the part before it.
 
 #include <cstdint>
 #include <map>
@@ -38,7 +39,7 @@ class Audit {
   [[nodiscard]] Status CheckHistory(const Head& base, Proven* proven) const;
 
   Trusted trusted_;
-  std::map<std::uint64_t, Base> bases_;  // by the size of the head
+  std::map<std::uint64_t, Base> bases_;  // by the size of the head, each with its newest list
 };
 
 }  // namespace cairn::chain

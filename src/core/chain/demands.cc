@@ -49,17 +49,28 @@ Status DifferentRevisions(Revision one, Revision other) {
 }
 
 /// Two proofs may both extend the kept head and still exclude each other, so each must extend the last.
+/// The same goes for the keys: the part before may show that the kept file's keys are retired.
 Status CheckJoint(const Proven& before, const Proven& part) {
   const Revision revision = before.statement->question.revision;
   if (NextOf(&before) != Cursor() && revision != part.statement->question.revision) {
     return DifferentRevisions(revision, part.statement->question.revision);
   }
+  if (!part.continued || !before.continued) {
+    return Status::Ok();
+  }
   const Head& head = before.head.head;
-  const std::optional<Hash> root = part.RootAt(head.size);
-  return !part.continued || (root ? root == head.root : part.after.size == head.size)
+  const bool is_same_head = part.head.head == head;
+  if (!is_same_head && part.continued->base != head) {
+    return Status::Integrity("a part was not made after the part before it, whose head has " +
+                             std::to_string(head.size) + " blocks");
+  }
+  // Under the same head no list can be invented, so only the signing list matters.
+  const Slot trusted = before.continued->last_list;
+  return (is_same_head ? part.continued->last_list : part.continued->base_list) >= trusted
              ? Status::Ok()
-             : Status::Integrity("a part was not made after the part before it, whose head has " +
-                                 std::to_string(head.size) + " blocks");
+             : Status::Integrity(
+                   "a part lacks the keys of slot " + std::to_string(trusted) +
+                   ", which signed the part before it: it may be forged with retired keys");
 }
 
 Status CheckSequence(const Parts& parts) {
@@ -152,8 +163,21 @@ bool IsAccepted(const Demands& demands, const RevisionGap& gap) {
 }
 
 std::string AdviceOn(const RevisionGap& gap) {
-  return "; add their proof, or if they are pruned, --accept-gap " + std::to_string(gap.first) +
-         "-" + std::to_string(gap.second);
+  return "; pass all earlier proofs too, with the audit's first file as --after. Only if those "
+         "revisions were pruned before an audit, add --accept-gap " +
+         std::to_string(gap.first) + "-" + std::to_string(gap.second);
+}
+
+/// A statement does not show where the revisions resume, so this names the first change after the restore.
+std::string AdviceAfterRestore(const ProofGroup& group, Revision restored) {
+  Revision first = group.parts.back()->statement->question.revision + 1;
+  for (const Proven* part : group.parts) {
+    for (const StatedEvent& event : part->statement->events) {
+      first = event.revision > restored ? std::min(first, event.revision) : first;
+    }
+  }
+  return "; to audit only the later changes, get a new proof with --from " + std::to_string(first) +
+         ", and verify it with --accept-gap 1-" + std::to_string(first - 1);
 }
 
 Status CheckAppendOnly(const Demands& demands, const ProofGroup& group) {
@@ -183,7 +207,7 @@ Status CheckAppendOnly(const Demands& demands, const ProofGroup& group) {
                        : Status::Integrity(
                              "the proof lists no overwrite or delete, but a restore may have lost "
                              "changes after revision " +
-                             std::to_string(restored));
+                             std::to_string(restored) + AdviceAfterRestore(group, restored));
 }
 
 }  // namespace
@@ -255,10 +279,10 @@ std::vector<ProofGroup> GroupParts(const Parts& proofs) {
   for (auto& [range, family] : families) {
     // In an audit, a span without revisions begins where the next one does.
     std::ranges::stable_sort(family, {}, [](const Proven* part) {
-      return std::pair(StartOf(part),
-                       part->continued
-                           ? std::pair(part->statement->question.revision, part->head.head.size)
-                           : std::pair<Revision, std::uint64_t>());
+      using End = std::tuple<Revision, std::uint64_t, std::uint64_t>;
+      return std::pair(StartOf(part), part->continued ? End(part->statement->question.revision,
+                                                            part->head.head.size, part->head.Time())
+                                                      : End());
     });
     GroupFamily(family, &groups);
   }

@@ -70,6 +70,10 @@ struct Continuation {
   std::optional<ListSummary> smallest = {};  ///< Of the later lists.
   std::vector<std::uint64_t> unlinked = {};  ///< Sizes of the heads on the way that had no path.
   Revision next_revision = 0;                ///< See Audit::NextRevision.
+  std::optional<Recovery> recovery = {};     ///< The last one that the kept file claims.
+  Head base = {};      ///< The head that the proof was checked against: the kept one, or a proof's.
+  Slot base_list = 0;  ///< The slot of the list from which the proof's lists were confirmed.
+  Slot last_list = 0;  ///< The slot of the list that signed the proof.
 };
 
 struct Proven {

@@ -87,8 +87,9 @@ TEST_F(DemandsTest, AppendOnlyLooksAtAllPartsFromTheFirstRevision) {
   EXPECT_EQ(Verdicts({start}, append), "the part that begins at revision 5 is missing");
   EXPECT_NE(Verdicts({rest}, {.prefix = ""}), "+");
   EXPECT_EQ(Verdicts({Changes({2, 0}, {}, {})}, append),
-            "the proof begins at revision 2, so it does not show earlier changes; add their proof, "
-            "or if they are pruned, --accept-gap 1-1");
+            "the proof begins at revision 2, so it does not show earlier changes; pass all earlier "
+            "proofs too, with the audit's first file as --after. Only if those revisions were "
+            "pruned before an audit, add --accept-gap 1-1");
   EXPECT_EQ(Verdicts({last_}, append), "--append-only needs a proof from `cairn history --proof`");
 }
 
