@@ -1,9 +1,7 @@
 #include "client/proof_client.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
-#include <string_view>
 #include <utility>
 
 #include "api/operation.h"
@@ -177,19 +175,12 @@ Status ProofClient::ExplainNoChanges(Revision first, const Status& refusal) {
   if (const Status head = HeadSince(0, 0).status(); head.code() == Code::kIntegrity) {
     return head;
   }
-  // Only the node's message has its first kept revision (ChangeScan::CheckSpan).
-  constexpr std::string_view kPruned = "the changes before revision ";
-  const std::string& message = refusal.message();
-  Revision kept = 0;
-  if (const std::size_t at = message.find(kPruned); at != std::string::npos) {
-    std::from_chars(message.data() + at + kPruned.size(), message.data() + message.size(), kept);
-  }
-  return first == 0 || kept <= first
+  return refusal.code() == Code::kUsage || first == 0
              ? refusal
-             : Status(refusal.code(),
-                      message + " with --from " + std::to_string(kept) +
-                          ". That leaves a gap in the audit, so verify with --accept-gap " +
-                          std::to_string(first) + "-" + std::to_string(kept - 1));
+             : Status(Code::kCompacted,
+                      refusal.message() + ". If you skip ahead with --from, the audit has a gap " +
+                          "from revision " + std::to_string(first) +
+                          " on, and its verification needs --accept-gap");
 }
 
 Status ProofClient::Entries(api::EntriesQuery query,

@@ -68,7 +68,7 @@ class ContinuedAudits(ProcessTest):
         self.cairn("put", "log/0", "unseen")
         self.cairn("prune", "--yes")
         self.assertRegex(self.audit("mar", "feb", code=3),
-                         "revision 7 are pruned.* --from 7.* --accept-gap 6-6")
+                         "revision 7 are pruned.* --from.* a gap from revision 6 on.* --accept-gap")
         self.assertFalse((self.folder / "mar").exists())
         self.audit("mar", "feb", "--from", "7")
         self.verify(6, "--accept-gap 6-6", "mar", *months)
