@@ -45,7 +45,8 @@ def kubernetes(bench, part):
     for number in range(1, bench.runs + 1):
         for kind in _classes(bench):
             with Turns(bench, [kind], NODES) as turns:
-                turns.each(f"{part}, run {number}", functools.partial(_traffic, bench, part, number))
+                turns.each(f"{part}, run {number}",
+                           functools.partial(_traffic, bench, part, number))
 
 
 def fill(system, keys, value_bytes):

@@ -5,7 +5,8 @@ from collections.abc import Iterator
 from results import Results
 
 # The records of the parts put, get, door, failover, stop, kubernetes and disk.
-KINDS = ("load", "door", "fan-out", "failover", "stop", "kubernetes", "kubernetes-100k", "overwrite")
+KINDS = ("load", "door", "fan-out", "failover", "stop", "kubernetes", "kubernetes-100k",
+         "overwrite")
 MAX_NODE_MB = 512
 MAX_PUT_SECONDS = 2
 
