@@ -147,9 +147,10 @@ void AddStop(CLI::App* fault, const std::shared_ptr<Context>& context, const Sto
       });
   AddNode(command, "N", &words->node, "the node")->required();
   if (*stop.arguments != '\0') {
-    command->add_option("WHAT", *arguments, stop.argument_help)
-        ->required()
-        ->option_text(stop.arguments);
+    const char* what =
+        stop.has_ms ? "milliseconds, or a duration such as 2s" : "one of the words below";
+    command->add_option("WHAT", *arguments, what)->required()->option_text(stop.arguments);
+    command->footer(stop.word_help);
   }
 }
 

@@ -31,47 +31,46 @@ std::optional<std::uint64_t> FaultMillis(const std::string& word) {
 
 std::span<const StopVerb> StopVerbs() {
   using Kind = api::FaultCall::Kind;
-  constexpr const char* kDuration = "milliseconds, or a duration such as 2s";
   static const std::vector<StopVerb> verbs = {
       {"delay",
        "MS [PEER]",
        "delay the node's messages, to all nodes or to PEER; 0 ends the delay",
        {{"", Kind::kDelay}},
-       kDuration,
        true,
        true},
-      {"hold",
-       "accepted|promise|decided",
-       "hold back the node's messages of one kind until release",
-       {{"accepted", Kind::kHoldAccepted},
-        {"promise", Kind::kHoldPromise},
-        {"decided", Kind::kHoldDecided}},
-       "accepted: the node syncs each block, but withholds its vote for the block. promise: the "
-       "node syncs each promise, but withholds its reply to the candidate. decided: the node hides "
-       "new decisions from the other nodes, but still answers clients"},
+      {.name = "hold",
+       .arguments = "accepted|promise|decided",
+       .what = "hold back the node's messages of one kind until release",
+       .kinds = {{"accepted", Kind::kHoldAccepted},
+                 {"promise", Kind::kHoldPromise},
+                 {"decided", Kind::kHoldDecided}},
+       .word_help =
+           "accepted: the node syncs each block, but withholds its vote from the leader.\n"
+           "promise: the node syncs each promise, but withholds it from the candidate.\n"
+           "decided: the node hides new decisions from its peers, but still answers clients."},
       {"release", "", "send the messages that the node holds back", {{"", Kind::kRelease}}},
       {"pause", "", "freeze the node, as SIGSTOP does, until resume", {{"", Kind::kPause}}},
       {"resume", "", "let a paused node continue", {{"", Kind::kResume}}},
-      {"crash",
-       "before|after|off",
-       "crash the node just before or after its next commit; off cancels",
-       {{"before", Kind::kCrashBeforeCommit},
-        {"after", Kind::kCrashAfterCommit},
-        {"off", Kind::kCrashNever}},
-       "before: the node dies before it writes the commit, so the commit is lost. after: the node "
-       "dies once the commit is on disk, and before it sends any reply. off: cancels a pending "
-       "crash"},
+      {.name = "crash",
+       .arguments = "before|after|off",
+       .what = "crash the node just before or after its next commit; off cancels",
+       .kinds = {{"before", Kind::kCrashBeforeCommit},
+                 {"after", Kind::kCrashAfterCommit},
+                 {"off", Kind::kCrashNever}},
+       .word_help =
+           "before: the node dies before it syncs its next promise or block, and loses it.\n"
+           "after: the node dies once that commit is on its disk, but before it replies.\n"
+           "off: cancels a crash that has not happened yet."},
       {"slowDisk",
        "MS",
        "add a delay to each commit of the node; 0 ends the delay",
        {{"", Kind::kSlowDisk}},
-       kDuration,
        true},
-      {"fullDisk",
-       "on|off",
-       "make the node treat its disk as full",
-       {{"on", Kind::kFullDisk}, {"off", Kind::kFreeDisk}},
-       "on: the node reports that it has no free space. off: ends the fault"},
+      {.name = "fullDisk",
+       .arguments = "on|off",
+       .what = "make the node treat its disk as full",
+       .kinds = {{"on", Kind::kFullDisk}, {"off", Kind::kFreeDisk}},
+       .word_help = "on: the node acts as if it had no free space.\noff: ends the fault."},
       {"wipe", "", "move the node's data aside, and restart it empty", {{"", Kind::kWipe}}},
       {"cutClients", "", "close the connections of the node's clients", {{"", Kind::kCutClients}}},
       {"breakWatches",

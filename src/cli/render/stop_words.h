@@ -19,9 +19,9 @@ struct StopVerb {
   /// The values of the first argument and their kinds. An empty value: there is no such argument,
   /// or it is a number.
   std::vector<std::pair<const char*, api::FaultCall::Kind>> kinds;
-  const char* argument_help = "";  ///< Explains the arguments, and each word of a choice.
   bool has_ms = false;
-  bool has_peer = false;  ///< It may have one.
+  bool has_peer = false;       ///< It may have one.
+  const char* word_help = "";  ///< For the help: one line for each word of `kinds`.
 };
 
 [[nodiscard]] std::span<const StopVerb> StopVerbs();
