@@ -2,10 +2,11 @@
 
 import pathlib
 import re
+import subprocess
 import urllib.request
 
 from harness.case import ProcessTest
-from harness.cluster import PATIENCE, run_cairn
+from harness.cluster import PATIENCE, PROGRAM, clean_environment, run_cairn
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 FOLDERS = ("docs", "src", "storage", "proto", "tests", "scripts")
@@ -74,15 +75,34 @@ class Manual(ProcessTest):
         all_pages = {str(path.relative_to(ROOT)) for path in (ROOT / "docs").rglob("*.md")}
         self.assertEqual(all_pages - linked, set())
 
-    def test_every_command_is_in_a_table(self):
-        text = page("reference/commands.md")
-        text += section(page("reference/faults.md"), "Fault injection")
-        tables = "".join(re.findall(r"(?m)^\|.*", text))
+    def test_the_page_of_commands_is_what_the_help_gives(self):
+        made = subprocess.check_output([ROOT / "scripts" / "commands_page.py", PROGRAM],
+                                       env=clean_environment(), encoding="utf-8")
+        self.assertEqual(page("reference/commands.md"), made,
+                         "run scripts/commands_page.py build/cairn >docs/reference/commands.md")
+        self.assertCountEqual(re.findall(r"(?m)^### cairn (.*)", made), dict(commands()))
+
+    def test_the_help_of_a_fault_explains_each_word_of_its_choice(self):
+        choices = {name: (found[1].split("|"), text) for name, text in commands("fault")
+                   if (found := re.search(r"Usage: .* (\w+(?:\|\w+)+)", text))}
+        self.assertLessEqual({"fault hold", "fault crash"}, set(choices))
+        for words, text in choices.values():
+            for word in words:
+                self.assertRegex(text, rf"(?m)^{word}: \w")
+
+    def test_the_faults_options_and_variables_of_the_help_are_in_the_manual(self):
         helps = dict(commands())
         self.assertIn("keys reload", helps)
-        missing = [name for name in helps if not re.search(f"`cairn {name}[ `]", tables)]
+        faults = section(page("reference/faults.md"), "Fault injection")
+        missing = [name for name in helps
+                   if name.startswith("fault ") and not re.search(f"`cairn {name}[ `]", faults)]
         self.assertEqual(missing, [])
+        conditions = re.findall(r"(?m)^\| `(--[\w-]+)",
+                                section(page("reference/faults.md"), "Waiting for a condition"))
+        self.assertCountEqual([*conditions, "--config", "--key", "--timeout", "--json"],
+                              re.findall(r"(?m)^  (--[\w-]+)", helps["wait"]))
 
+        text = page("reference/command-line.md")
         without_json = [name for name, text in helps.items()
                         if "--json" not in text and "\nCommands:\n" not in text]
         exceptions = re.search(r"`--json` \| every command except (.*)", text)[1]
@@ -128,8 +148,8 @@ class Manual(ProcessTest):
             heading = re.sub(r"[^\w ]", "", entry.splitlines()[0])
             self.assertEqual(heading.lower().replace(" ", "-"), anchor)
 
-    def test_only_the_page_on_upgrades_names_commits(self):
+    def test_only_the_page_on_releases_names_commits(self):
         naming = [path.name for path in (ROOT / "README.md", *ROOT.glob("docs/**/*.md"))
                   if re.search("605a1b4|3b89c5c|bab981bf|62662c85|875e0355",
                                path.read_text("utf-8"))]
-        self.assertEqual(naming, ["upgrades.md"])
+        self.assertEqual(naming, ["releases.md"])
