@@ -142,7 +142,7 @@ print_notices() {
 
 # pack_static ARCH NAME: writes build/NAME and the files that accompany it.
 pack_static() {
-  local name=$2
+  local name=$2 inputs
   cd "$static_directory/$1" || return
   rm -rf packed
   mkdir packed
@@ -157,8 +157,8 @@ cd "\$(dirname "\$0")" || exit
 $(ninja -t commands -s cairn)
 END
   chmod +x link.sh
-  find link.sh sources CMakeFiles/cairn.dir libcairn_*.a "sysroot/usr/lib/$1-linux-gnu" \
-    ! -type d ! -name '*.so' |
+  mapfile -t inputs < <(grep -oE '(CMakeFiles/|libcairn_)[^ ]+' link.sh | sed 's|/\./|/|')
+  find link.sh sources "${inputs[@]}" "sysroot/usr/lib/$1-linux-gnu" ! -type d ! -name '*.so' |
     tar -czf "packed/$name-relink.tar.gz" --transform "s|^|$name-relink/|S" --files-from -
 
   cd packed || return
