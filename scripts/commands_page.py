@@ -12,7 +12,8 @@ from collections.abc import Iterator
 INTRODUCTION = """# Commands
 
 This page has the help of each command, as `cairn help COMMAND` and `man cairn-COMMAND` show it.
-[The command line](command-line.md) explains exit codes, batches and text input.
+[The command line](command-line.md) explains exit codes, batches and text input, and the
+[README](../../README.md#the-manual) lists the guides.
 
 <!-- Do not edit. To update: scripts/commands_page.py build/cairn >docs/reference/commands.md -->
 """
@@ -34,6 +35,11 @@ def code_block(text: str) -> str:
     return f"```text\n{text}\n```\n"
 
 
+def links(names: list[str], *parents: str) -> str:
+    anchor = "-".join(["#cairn", *parents])
+    return ", ".join(f"[`{name}`]({anchor}-{name.lower()})" for name in names)
+
+
 def sections(binary: str, common_rows: set[str], *words: str) -> Iterator[str]:
     """Yields the section of a command, and then the sections of its subcommands."""
     summary, *rest = paragraphs(binary, *words)
@@ -52,6 +58,8 @@ def sections(binary: str, common_rows: set[str], *words: str) -> Iterator[str]:
     yield f"### cairn {' '.join(words)}\n"
     yield one_line(summary) + "\n"
     yield code_block("\n\n".join(kept))
+    if subcommands:
+        yield f"Subcommands: {links(subcommands, *words)}.\n"
     if common:
         yield f"Common options: {', '.join(common)}.\n"
     for name in subcommands:
@@ -60,14 +68,14 @@ def sections(binary: str, common_rows: set[str], *words: str) -> Iterator[str]:
 
 def page(binary: str) -> str:
     overview = paragraphs(binary)
-    (common,) = (paragraph for paragraph in overview if paragraph.startswith("Common options"))
+    common = "\n\n".join(paragraph for paragraph in overview
+                         if paragraph.startswith(("Common options", "A TIME ")))
     common_rows = {one_line(row) for row in OPTION_ROW.findall(common)}
     index, body = "| topic | commands |\n|---|---|\n", []
     for paragraph in overview:
         if names := COMMAND_ROW.findall(paragraph):
             title = paragraph.split(":\n")[0]
-            links = ", ".join(f"[`{name}`](#cairn-{name})" for name in names)
-            index += f"| {title} | {links} |\n"
+            index += f"| {title} | {links(names)} |\n"
             body.append(f"## {title}\n")
             for name in names:
                 body += sections(binary, common_rows, name)

@@ -45,7 +45,7 @@ std::span<const StopVerb> StopVerbs() {
                  {"promise", Kind::kHoldPromise},
                  {"decided", Kind::kHoldDecided}},
        .word_help =
-           "accepted: the node syncs each block, but withholds its vote from the leader.\n"
+           "accepted: a follower syncs each block, but withholds its vote from the leader.\n"
            "promise: the node syncs each promise, but withholds it from the candidate.\n"
            "decided: the node hides new decisions from its peers, but still answers clients."},
       {"release", "", "send the messages that the node holds back", {{"", Kind::kRelease}}},
@@ -59,7 +59,7 @@ std::span<const StopVerb> StopVerbs() {
                  {"off", Kind::kCrashNever}},
        .word_help =
            "before: the node dies before it syncs its next promise or block, and loses it.\n"
-           "after: the node dies once that commit is on its disk, but before it replies.\n"
+           "after: the node dies once that promise or block is on disk, before it replies.\n"
            "off: cancels a crash that has not happened yet."},
       {"slowDisk",
        "MS",
@@ -70,7 +70,9 @@ std::span<const StopVerb> StopVerbs() {
        .arguments = "on|off",
        .what = "make the node treat its disk as full",
        .kinds = {{"on", Kind::kFullDisk}, {"off", Kind::kFreeDisk}},
-       .word_help = "on: the node acts as if it had no free space.\noff: ends the fault."},
+       .word_help = "on: the node stops storing new blocks. If a majority is full, puts fail, but "
+                    "reads and deletes work.\n"
+                    "off: ends the fault."},
       {"wipe", "", "move the node's data aside, and restart it empty", {{"", Kind::kWipe}}},
       {"cutClients", "", "close the connections of the node's clients", {{"", Kind::kCutClients}}},
       {"breakWatches",
