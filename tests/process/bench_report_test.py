@@ -21,6 +21,7 @@ import disk_report  # noqa: E402
 import parts  # noqa: E402
 import plot  # noqa: E402
 import report  # noqa: E402
+import values  # noqa: E402
 from harness.cluster import PROGRAM  # noqa: E402
 from results import Results  # noqa: E402
 from system import BenchError, Running, System  # noqa: E402
@@ -107,6 +108,13 @@ class BenchReport(_BenchCase):
             attempts = [{"errors": {"unavailable": 1}}, {"errors": {}}]
             with mock.patch("parts._measured_load", side_effect=attempts):
                 self.assertEqual(parts.load_of(mock.Mock(seconds=1), system, "put", 1)["errors"], errors)
+
+    def test_a_run_of_large_values_whose_puts_fail_gives_no_rate(self):
+        system = mock.Mock(value_bytes=100_000)
+        system.pids.return_value = {1: os.getpid()}
+        system.load.return_value = {"operations": 0, "throughput": 0, "errors": {"Unknown": 9}}
+        with self.assertRaisesRegex(BenchError, "Unknown"):
+            values._load(mock.Mock(seconds=1), system, "put")
 
     def test_slow_sync_delays_both_kinds_of_sync(self) -> None:
         script = (

@@ -8,6 +8,9 @@ import urllib.request
 
 from system import PATIENCE, BenchError, Peer, Running, run, wait_until
 
+# The largest quota that etcd recommends. A fast disk fills the default of 2 GiB with large values.
+QUOTA_BYTES = 8 << 30
+
 
 class Etcd(Peer):
     name = "etcd"
@@ -28,6 +31,7 @@ class Etcd(Peer):
             *self._member_words(node_id),
             *("--listen-client-urls", client, "--advertise-client-urls", client),
             *("--listen-peer-urls", self._peer(node_id), "--initial-cluster-state", self._state),
+            *("--quota-backend-bytes", str(QUOTA_BYTES)),
         ]
 
     def _member_words(self, node_id):

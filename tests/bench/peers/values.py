@@ -5,6 +5,7 @@ import meter
 from cairn_system import Cairn
 from etcd_system import Etcd
 from parts import MOST_ATTEMPTS, Turns
+from system import BenchError
 
 NODES = 3
 CLIENTS = 16
@@ -43,6 +44,8 @@ def _load(bench, system, op):
         taken = meter.between(before, meter.Sample(pids), figures["operations"])
         if not figures["errors"]:
             break
+    else:
+        raise BenchError(f"each attempt saw errors, the last one {figures['errors']}")
     written = taken["written_per_op_node"]
     return {
         **{name: figures[name] for name in ("operations", "throughput", "p50_us", "p99_us", "p999_us",
