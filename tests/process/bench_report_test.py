@@ -110,11 +110,14 @@ class BenchReport(_BenchCase):
                 self.assertEqual(parts.load_of(mock.Mock(seconds=1), system, "put", 1)["errors"], errors)
 
     def test_a_run_of_large_values_whose_puts_fail_gives_no_rate(self):
-        system = mock.Mock(value_bytes=100_000)
-        system.pids.return_value = {1: os.getpid()}
-        system.load.return_value = {"operations": 0, "throughput": 0, "errors": {"Unknown": 9}}
-        with self.assertRaisesRegex(BenchError, "Unknown"):
-            values._load(mock.Mock(seconds=1), system, "put")
+        for name, attempts in (("etcd", parts.MOST_ATTEMPTS), ("cairn", 1)):
+            system = mock.Mock(value_bytes=100_000)
+            system.name = name
+            system.pids.return_value = {1: os.getpid()}
+            system.load.return_value = {"operations": 0, "throughput": 0, "errors": {"Unknown": 9}}
+            with self.assertRaisesRegex(BenchError, "Unknown"):
+                values._load(mock.Mock(seconds=1), system, "put")
+            self.assertEqual(system.load.call_count, attempts)
 
     def test_slow_sync_delays_both_kinds_of_sync(self) -> None:
         script = (

@@ -44,6 +44,8 @@ def _load(bench, system, op):
         taken = meter.between(before, meter.Sample(pids), figures["operations"])
         if not figures["errors"]:
             break
+        if (system.name, op) == ("cairn", "put"):  # A repeat must not hide a failed put.
+            raise BenchError(f"puts failed: {figures['errors']}")
     else:
         raise BenchError(f"each attempt saw errors, the last one {figures['errors']}")
     written = taken["written_per_op_node"]
