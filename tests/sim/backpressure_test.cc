@@ -47,6 +47,30 @@ TEST(BackpressureTest, AFollowerBoundsItsUnappliedBlocksAndCatchesUpLater) {
   EXPECT_EQ(cluster.Trouble(), "none");
 }
 
+// The followers drop every block in flight, and only the leader has those.
+TEST(BackpressureTest, LargeWritesRegainTheirRateAfterAllFollowersPause) {
+  WorldOptions options = SeededOptions(3, 1);
+  options.delay_min = options.delay_max = 2'000;  // Messages keep their order, as over TCP.
+  options.block_requests = 1;
+  Scenario cluster(options);
+  World& world = cluster.world;
+  ASSERT_TRUE(cluster.Form());
+  const Load load(&world, 16, 1'000'000);
+  const auto count_writes = [&] {
+    const std::uint64_t before = load.done();
+    world.RunFor(kSecond / 5);
+    return load.done() - before;
+  };
+  const std::uint64_t usual = count_writes();
+  ASSERT_GT(usual, 20U);
+  for (const NodeId follower : cluster.Except({world.Leader()})) {
+    world.DelayLedgerFlush(follower, kSecond / 10);
+  }
+  world.RunFor(kSecond / 4);
+  EXPECT_GT(count_writes(), usual * 3 / 4);
+  EXPECT_EQ(cluster.Trouble(), "none");
+}
+
 TEST(BackpressureTest, ALeaderWhoseWriterHangsIsReplaced) {
   for (const auto delay : {&World::DelayStateWriter, &World::DelayLedgerFlush}) {
     Scenario cluster(3, 1);

@@ -272,7 +272,10 @@ void Replica::OnBehind(NodeId from, Incarnation /*incarnation*/, const paxos::Be
   std::size_t bytes = 0;
   for (Slot slot = std::max(next, log.first()); slot <= log.tip(); ++slot) {
     bytes += log.At(slot)->encoded.size();
-    if (next < log.first() || bytes > kMaxCatchUpBytes + kMaxEncodedBlockBytes) {
+    // Undecided blocks can't be fetched, and the follower needs them all for the next Accept.
+    const bool is_enough =
+        slot <= log.decided() && bytes > kMaxCatchUpBytes + kMaxEncodedBlockBytes;
+    if (next < log.first() || is_enough) {
       break;  // the follower fetches older blocks from any node
     }
     blocks.push_back(log.At(slot));
