@@ -47,28 +47,28 @@ TEST(BackpressureTest, AFollowerBoundsItsUnappliedBlocksAndCatchesUpLater) {
   EXPECT_EQ(cluster.Trouble(), "none");
 }
 
-// The followers drop every block in flight, and only the leader has those.
+// The followers drop every block in flight, and only the leader has these blocks.
 TEST(BackpressureTest, LargeWritesRegainTheirRateAfterAllFollowersPause) {
-  WorldOptions options = SeededOptions(3, 1);
-  options.delay_min = options.delay_max = 2'000;  // Messages keep their order, as over TCP.
-  options.block_requests = 1;
-  Scenario cluster(options);
-  World& world = cluster.world;
-  ASSERT_TRUE(cluster.Form());
-  const Load load(&world, 16, 1'000'000);
-  const auto count_writes = [&] {
+  constexpr std::size_t kValueBytes = 1'000'000;
+  for (const std::uint64_t bandwidth : {2'000'000U, 120'000'000U}) {
+    WorldOptions options = SeededOptions(3, 1);
+    options.block_requests = 1;
+    Scenario cluster(options);
+    World& world = cluster.world;
+    ASSERT_TRUE(cluster.Form());
+    world.Endure({.delay_min = 1'000, .delay_max = 1'000, .bandwidth = bandwidth});
+    const Micros block_time = kValueBytes * kSecond / bandwidth;
+    const Load load(&world, 8, kValueBytes);
+    world.RunFor(10 * block_time);
+    for (const NodeId follower : cluster.Except({world.Leader()})) {
+      world.DelayLedgerFlush(follower, 2 * block_time);
+    }
+    world.RunFor(20 * block_time);
     const std::uint64_t before = load.done();
-    world.RunFor(kSecond / 5);
-    return load.done() - before;
-  };
-  const std::uint64_t usual = count_writes();
-  ASSERT_GT(usual, 20U);
-  for (const NodeId follower : cluster.Except({world.Leader()})) {
-    world.DelayLedgerFlush(follower, kSecond / 10);
+    world.RunFor(20 * block_time);
+    EXPECT_GE(load.done() - before, 18U) << "bandwidth " << bandwidth;
+    EXPECT_EQ(cluster.Trouble(), "none");
   }
-  world.RunFor(kSecond / 4);
-  EXPECT_GT(count_writes(), usual * 3 / 4);
-  EXPECT_EQ(cluster.Trouble(), "none");
 }
 
 TEST(BackpressureTest, ALeaderWhoseWriterHangsIsReplaced) {
