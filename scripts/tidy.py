@@ -68,7 +68,7 @@ IMPURE_HEADERS = re.compile(
 # A place is a file or a folder. A folder of RANKS does not stand for the other folders of RANKS below it.
 PACKAGES = (
     ("RocksDB", re.compile(r"rocksdb/"), ("storage",), None),
-    ("xxHash", re.compile(r"xxhash\.h"), ("storage", "src/formats/backup"), 1),
+    ("xxHash", re.compile(r"xxhash\.h"), ("storage", "src/formats/backup", "src/core/kv"), 1),
     ("ZeroMQ", re.compile(r"zmq(\.|_addon)"), ("src/net", "src/client"), None),
     ("Protobuf", re.compile(r"google/protobuf/|.*\.pb\.h$"), ("src/net", "src/node/door/etcd"), None),
     ("libsodium", re.compile(r"sodium\.h"), ("src/base/keys", "src/core/chain", "src/net/wire/curve.cc"), None),

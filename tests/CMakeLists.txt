@@ -186,10 +186,16 @@ set_target_properties(cairn-slow-clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PRO
 add_library(cairn-hold-tables SHARED harness/hold_tables.cc)
 set_target_properties(cairn-hold-tables PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
+# A library that is preloaded into nodes to hide a wrong state from their comparison.
+add_library(cairn-blind-comparison SHARED harness/blind_comparison.cc)
+target_include_directories(cairn-blind-comparison SYSTEM PRIVATE
+                           $<TARGET_PROPERTY:PkgConfig::XXHASH,INTERFACE_INCLUDE_DIRECTORIES>)
+set_target_properties(cairn-blind-comparison PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+
 # The tools and libraries that process tests use.
 add_custom_target(process_test_tools)
 add_dependencies(process_test_tools cairn-crash cairn-power-loss cairn-refuse cairn-slow-clock
-                 cairn-hold-tables)
+                 cairn-hold-tables cairn-blind-comparison)
 
 # What the tests with the label `quick` need besides cairn, and what all tests need.
 add_custom_target(quick_tests)

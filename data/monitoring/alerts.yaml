@@ -191,11 +191,19 @@ groups:
           runbook_url: file:///usr/share/doc/cairn/docs/operate/troubleshooting.md#receipts-fail
 
       - alert: CairnStatesDiffer
-        expr: increase(cairn_proof_mismatches_total[1h]) > 0
+        expr: increase(cairn_state_mismatches_total[1h]) > 0 or increase(cairn_proof_mismatches_total[1h]) > 0
         labels: {severity: critical}
         annotations:
-          summary: The nodes have computed different answers for a proof, so one of them has a wrong state.
-          action: "`cairn status` names the nodes, and says what to do."
+          summary: The states of the nodes have differed, so one of them may have given wrong answers.
+          action: "`cairn status` names the nodes, and says what to do. After a rebuild, the logs name them."
+          runbook_url: file:///usr/share/doc/cairn/docs/operate/troubleshooting.md#the-nodes-have-different-states
+
+      - alert: CairnStateNotCompared
+        expr: cairn_state_comparison_age_seconds > 86400 and cairn_is_removed == 0
+        labels: {severity: warning}
+        annotations:
+          summary: "No majority has confirmed the state of {{ $labels.instance }} for a day."
+          action: Run `cairn verify --cluster`, which compares the states now or says why it can't.
           runbook_url: file:///usr/share/doc/cairn/docs/operate/troubleshooting.md#the-nodes-have-different-states
 
       - alert: CairnProofsLong

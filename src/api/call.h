@@ -39,7 +39,10 @@ struct Read {
 struct StaleRead {
   std::string key;
 };
-struct StatusCall {};
+struct StatusCall {
+  /// The nodes are to compare their states now. StatusReport::comparison shows the result later.
+  bool compare = false;
+};
 /// Asks for the blocks first..last (inclusive) that this node has. A part may end earlier (size).
 struct ChainCall {
   Slot first = 0;

@@ -22,7 +22,7 @@ struct ReadinessCheck {
 };
 
 /// The checks, in the order in which a node passes them when it starts: "member", "quorum",
-/// "caught-up", "writes".
+/// "caught-up", "writes", "state".
 [[nodiscard]] std::vector<ReadinessCheck> CheckReadiness(const StatusReport& report);
 /// The first problem; empty: the node is ready.
 [[nodiscard]] std::string WhyNotReady(const StatusReport& report);

@@ -122,6 +122,21 @@ struct DiskUse {
   friend bool operator==(const DiskUse&, const DiskUse&) = default;
 };
 
+/// How far a node has compared its state with the others (core/replica/state_comparison.h). The counts begin
+/// with the process run.
+struct ComparisonStatus {
+  /// The start and each StatusCall::compare count as a request. 0: the release compares no states.
+  std::uint64_t requested = 0;
+  std::uint64_t confirmed =
+      0;                  ///< The last request after which a majority has confirmed its state.
+  std::uint64_t age = 0;  ///< Seconds since the last confirmation, or else since the start.
+  std::uint64_t differences = 0;   ///< How often it has found that a peer's state differs.
+  std::uint64_t hashed_bytes = 0;  ///< The progress of a comparison that is under way.
+  bool is_disputed = false;        ///< A peer's state differs, and no majority confirms this one.
+
+  friend bool operator==(const ComparisonStatus&, const ComparisonStatus&) = default;
+};
+
 /// The notes of a status on which clients act. The numbers are part of the protocol.
 enum class NoteCode : std::uint8_t {
   // Injected faults.
@@ -138,6 +153,7 @@ enum class NoteCode : std::uint8_t {
   kLostProofs = 10,
   kErasing = 11,  ///< Pruned values are being erased. The list of files changes with the progress.
   kLeftovers = 12,  ///< Some files may keep pruned values.
+  kStatesDiffer = 20,
 };
 
 /// The value is the text of the note, except for kErasing and kLeftovers, where it is the list of files.
@@ -173,6 +189,7 @@ struct StatusReport {
   std::vector<std::string> differences = {};
   Hash clients = {};  ///< The digest of the clients that the node admits; zeros: not reported.
   CodedNotes coded_notes = {};  ///< Each of these also appears in `notes`.
+  ComparisonStatus comparison = {};
 
   /// Adds `text` to the coded notes, and `prefix` + `text` to the notes.
   void AddNote(NoteCode code, const std::string& text, std::string_view prefix = {}) {

@@ -118,7 +118,7 @@ void AddVerify(CLI::App* app, GlobalOptions* global, int* exit_code, const Strea
                    "a stopped node")
       ->type_name("FILE");
   verify->add_flag("--cluster", words->cluster,
-                   "compare the running nodes with each other, and verify their chain");
+                   "compare the chains and states of the running nodes, and verify the chain");
   verify->add_flag("--full", words->full,
                    "with --cluster: verify the chain of every node, not just of one");
   AddTrust(verify, &words->trust);

@@ -120,7 +120,13 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
                  }
                },
            .on_history = [this](const replica::Effects& effects) { return signer_.Work(effects); },
-           .on_files = [this](auto* effects) { return checkpointer_.Work(effects); },
+           .on_files =
+               [this](auto* effects) {
+                 if (effects->hash_state) {
+                   memory_watch_.state().BeginHashing();
+                 }
+                 return checkpointer_.Work(effects);
+               },
            .on_damage =
                [this](const Status& problem) { memory_watch_.OnBadRead(problem, last_turn_); },
            .on_apply = [this] { CheckClusterKey(); },
@@ -151,7 +157,8 @@ int Node::WaitMs() const {
     return kShortWaitMs;
   }
   if (!replica_.IsIdle() || replica_.leaving() || service_.AwaitsTicks() ||
-      checkpointer_.AwaitsTicks() || driver_.stops().late()) {
+      checkpointer_.AwaitsTicks() || memory_watch_.state().AwaitsTicks() ||
+      driver_.stops().late()) {
     return kWaitMs;
   }
   const Micros due = replica_.NextHeartbeat();
@@ -301,6 +308,7 @@ api::StatusReport Node::Report() const {
   report.longest_turn = longest_turn_;
   AddNotes(&report);
   checkpointer_.Describe(&report);
+  memory_watch_.state().Describe(&report);
   if (driver_.stops().paused()) {
     // What the node knew when it was paused no longer describes the cluster.
     report.replica.role = "paused";

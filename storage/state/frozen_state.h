@@ -1,7 +1,8 @@
 #pragma once
 // The state after one block, for a thread that reads all of it while the loop applies later blocks
 // (State::Capture). It consists of a snapshot of RocksDB, the frozen overlay, and the active overlay at a
-// mark. The loop still changes the active overlay, so the thread may begin only when that is frozen, too.
+// mark. The loop still changes the active overlay, so the thread may begin only when that is frozen, too,
+// or when the loop has copied it.
 
 #include <cstdint>
 #include <memory>
@@ -31,6 +32,10 @@ class FrozenState final : public kv::TableView {
   /// It can be read once State::generation() has reached this.
   [[nodiscard]] std::uint64_t generation() const { return overlays_.generation; }
 
+  /// Copies a part of the active overlay, on the thread that uses the state. Once it has returned true, this
+  /// object can be read at any generation.
+  [[nodiscard]] bool CopySome();
+
   /// One thread at a time may call it. A failure does not end the process: the scan
   /// ends early, and status() says why.
   void Scan(std::string_view from, std::string_view to, const Visit& visit) const override;
@@ -41,6 +46,8 @@ class FrozenState final : public kv::TableView {
   rocksdb::DB* db_;
   const rocksdb::Snapshot* written_;
   mutable Overlays overlays_;
+  std::shared_ptr<Overlay> copy_ = std::make_shared<Overlay>();  // Of the active overlay.
+  std::size_t copied_shards_ = 0;
   mutable bool are_copies_ = false;
   mutable Status status_;
 };

@@ -263,15 +263,26 @@ std::vector<const Overlay::Entry*> Overlay::Sorted() const {
 std::unique_ptr<Overlay> Overlay::CopyAt(Mark mark) const {
   auto copy = std::make_unique<Overlay>(/*sorts=*/true);
   for (const Entry* const present : Sorted()) {
-    if (const Entry* const entry = AtMark(present, mark)) {
-      copy->Note(entry->key(), entry->value().value_or(""),
-                 entry->erased_   ? Change::kErase
-                 : entry->merges_ ? Change::kMerge
-                                  : Change::kPut);
-    }
+    copy->NoteCopy(AtMark(present, mark));
   }
   copy->Settle();
   return copy;
+}
+
+void Overlay::CopyShardAt(std::size_t shard, Mark mark, Overlay* copy) const {
+  for (const Place& place : shards_.at(shard).places) {
+    copy->NoteCopy(AtMark(place.entry, mark));
+  }
+  copy->Settle();
+}
+
+void Overlay::NoteCopy(const Entry* entry) {
+  if (entry != nullptr) {
+    Note(entry->key(), entry->value().value_or(""),
+         entry->erased_   ? Change::kErase
+         : entry->merges_ ? Change::kMerge
+                          : Change::kPut);
+  }
 }
 
 /// Sorts some of the entries that are in no run yet.

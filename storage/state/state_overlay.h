@@ -84,6 +84,8 @@ class Overlay {
   /// A copy of the entries as they were at the mark. Like Sorted, it may run on another thread than a
   /// cursor, as long as the overlay does not change.
   [[nodiscard]] std::unique_ptr<Overlay> CopyAt(Mark mark) const;
+  /// Adds one shard's entries, as they were at the mark, to `copy`. It does not require Settle.
+  void CopyShardAt(std::size_t shard, Mark mark, Overlay* copy) const;
 
   /// Whether a cursor has walked it.
   [[nodiscard]] bool was_walked() const { return was_walked_; }
@@ -151,6 +153,8 @@ class Overlay {
   };
 
   void Note(std::string_view key, std::string_view value, Change change);
+  /// Notes a copy of another overlay's entry, unless it is null.
+  void NoteCopy(const Entry* entry);
   void Make(const Noted& noted);
   [[nodiscard]] static std::size_t ShardOf(std::size_t hash) {
     return hash >> (8 * sizeof(hash) - kShardBits);

@@ -1,8 +1,13 @@
 """P2, S2: a node whose state is wrong, although its checksums hold, finds that out and rebuilds."""
 
+import os
+import pathlib
+from unittest import mock
+
 from harness import power_loss
 from harness.case import ProcessTest, report_of
-from harness.cluster import run_cairn, wait_until
+from harness.cluster import PROGRAM, run_cairn, wait_until
+from harness.preload import preloading
 from recovery.crash_load import CRASH_PROGRAM
 from harness.pruned import Past
 from harness.steps import Steps, put_back
@@ -10,6 +15,10 @@ from harness.steps import Steps, put_back
 
 class _WrongState(ProcessTest):
     def setUp(self):
+        # Otherwise the comparison after a node's start would find the wrong state first.
+        library = pathlib.Path(PROGRAM).with_name("libcairn-blind-comparison.so")
+        variables = preloading(library)[1:]
+        self.enterContext(mock.patch.dict(os.environ, (each.split("=", 1) for each in variables)))
         self.cluster = self.make_cluster(3).form()
         self.past = Past(self.cluster)
 

@@ -25,6 +25,7 @@
 #include "sim/tenant.h"
 #include "sim/upgrades.h"
 #include "sim/world.h"
+#include "sim/wrong_states.h"
 
 namespace cairn::sim {
 namespace {
@@ -306,6 +307,9 @@ Report Run(const Plan& plan, std::ostream* trace) {
   if (!report.failure) {
     report.failure =
         world.failure() ? world.failure() : Judge(world, history, answers, RefusedOf(clients));
+  }
+  if (!report.failure && !plan.lose_ledgers && !plan.hardship && world.random().Chance(0.3)) {
+    report.failure = FindsAWrongState(&world);
   }
   if (!report.failure && plan.lose_ledgers) {
     report.failure = NeverFormsAnew(&world);

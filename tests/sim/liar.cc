@@ -45,6 +45,10 @@ class Liar {
     Any(&m.forked);
     Number(&m.base);
     Number(&m.checkpoint);
+    Any(&m.digests.outcomes.value);
+    Any(&m.digests.state.value);
+    Flip(&m.digests.is_hashing);
+    Number(&m.digests.round_slot);
     ways_.emplace_back([&m] { m.digest.bytes[0] ^= 1U; });
     Number(&m.tip);
     Number(&m.decided);

@@ -81,6 +81,9 @@ bool PassCodecOf(ClusterVersion speaks, replica::Message* message) {
   if (speaks == kNewestVersion) {
     return true;
   }
+  if (auto* beat = std::get_if<paxos::Heartbeat>(message)) {
+    beat->digests = {};
+  }
   if (speaks == kFirstVersion && !PassFirstCodec(message)) {
     return false;
   }

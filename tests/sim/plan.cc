@@ -373,6 +373,7 @@ void DrawPruning(Plan* plan) {
   plan->world.checkpoint_bytes = random.Between(200, 8'000);
   plan->world.live_bytes = random.Below(random.Chance(0.5) ? 1'000 : 50'000);
   plan->world.base_patience = random.Chance(0.5) ? 30 * kSecond : random.Below(500'000);
+  plan->world.comparison_interval = (plan->seed % 2 == 0 && !plan->hardship ? 2 : 600) * kSecond;
   const auto add = [&](FaultKind kind, std::uint64_t times, std::uint64_t from, std::uint64_t to) {
     for (; times > 0; --times) {
       AddStep(plan, kind, from, to, random);

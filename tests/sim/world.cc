@@ -137,6 +137,7 @@ void World::Start(NodeId id) {
   options.forms = options_.forms;
   options.checkpoint_bytes = options_.checkpoint_bytes;
   options.base_patience = options_.base_patience;
+  options.comparison_interval = options_.comparison_interval;
   if (options_.keys_a_turn > 0) {
     // A plan with long deletes raises the bound; one key in each turn would outlast its time limits.
     const std::size_t least = std::max<std::size_t>(1, options_.keys_a_turn / 64 * 16);
@@ -240,6 +241,7 @@ void World::FinishTurn(NodeId id, bool is_done) {
     return;
   }
   const replica::Effects& effects = process.turn().effects();
+  WorkOnComparison(id, effects);
   WorkOnFiles(id, effects);
   WorkOnHistory(id, effects);
   WorkOnCheckpoints(id, effects);

@@ -62,9 +62,10 @@ struct WorldOptions {
   std::size_t piece_keys = 4096;  ///< See kv::StateMachine.
   double state_survives = 0;      ///< The share of restarts that need no replay.
   std::size_t padding = 0;        ///< See CheckpointMaker.
-  /// See replica::Options for these two.
+  /// See replica::Options for these three.
   std::uint64_t checkpoint_bytes = 4'000;
   Micros base_patience = 30 * kSecond;
+  Micros comparison_interval = replica::Options().comparison_interval;
   std::uint64_t live_bytes = 1 << 20;  ///< What each replica is told, whatever its state holds.
   Labour labour;
   std::ostream* trace = nullptr;  ///< Gets one line for each event, if set.
@@ -134,6 +135,12 @@ class World {
   /// The node's state gets a row that no block has written. Only one node of an era is ever hit, and only
   /// if the others are a quorum and can take checkpoints. Returns false if nothing happens.
   bool SpoilState(NodeId node);
+  /// Like SpoilState, and the node's store also gets a key that no block has written.
+  bool AddStrayKey(NodeId node);
+  /// Kills and starts the node. Its state survives.
+  void RestartWithItsState(NodeId node);
+  /// Asks the node for a comparison of the states, as `cairn verify --cluster` does.
+  void Compare(NodeId node);
   /// The last checkpoint that the spoiled node has skipped, because it was writing an older one (P3).
   [[nodiscard]] Slot skipped_by_spoiled() const { return pruning_.skipped_by_spoiled; }
   /// Cuts one direction.
@@ -351,6 +358,7 @@ class World {
   /// Now and then, a client of the node wants a statement (world_statements.cc).
   void WantStatements(NodeId id);
   void WorkOnStatements(NodeId id);
+  void WorkOnComparison(NodeId id, const replica::Effects& effects);
   void ComputeStatements(NodeId id, const std::function<bool()>& time_is_up);
   void CheckStatement(const OpenStatements::Open& open, const chain::SignedStatement& stated);
   [[nodiscard]] OpenStatements& StatementsOf(NodeId id);
@@ -511,6 +519,7 @@ class World {
   NodeId stray_ = 0;
   NodeSet suspects_;  // only these nodes may be reported for a differing answer
   Random statement_random_{options_.seed * 15'485'863 + 41};
+  Random comparison_random_{options_.seed * 49'979'687 + 43};
   Changes changes_;
   Pruning pruning_{Random(options_.seed * 179'424'673 + 29), CheckpointMaker(options_.padding)};
 };

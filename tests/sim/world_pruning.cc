@@ -223,12 +223,21 @@ void World::MoveBase(NodeId id, const replica::Base& base) {
 void World::Quarantine(NodeId id, Slot slot) {
   Node& node = nodes_.at(id);
   const CheckpointPtr file = node.disk.FileAt(slot);
+  const bool is_outvoted = node.replica->comparison().is_outvoted();
+  const bool has_stray_row = node.table->Get(kStrayRow).has_value();
   Trace("quarantine the state of " + std::to_string(id));
   Kill(id);
   if (IsCopy(id)) {
     return;
   }
-  if (slot == 0) {
+  if (slot == 0 && is_outvoted) {
+    if (!has_stray_row) {
+      return Fail("C3: " + NodeInWords(id) + " is outvoted, and its state is right");
+    }
+    situations_.Note(Situation::kOutvotedInComparison);
+  } else if (slot == 0 && has_stray_row && stray_ == 0 && suspects_.test(id)) {
+    Trace("a proof has shown the key of AddStrayKey");
+  } else if (slot == 0) {
     // A node whose own questions are falsified gets the answers to other questions.
     if (stray_ != 0 ? std::exchange(stray_, 0) != id : !suspects_.all()) {
       return Fail("S2: " + NodeInWords(id) + " rebuilds a state that is right");

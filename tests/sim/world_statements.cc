@@ -5,21 +5,12 @@
 #include "core/chain/sha256.h"
 #include "sim/process.h"
 #include "sim/world.h"
+#include "sim/wrong_states.h"
 
 namespace cairn::sim {
 namespace {
 
 constexpr double kStatementsInATick = 0.005;
-constexpr std::string_view kStrayKey = "!stray";
-
-/// Puts the key through the store, because reads skip a row in a known gap (core/kv/gaps.h). The undo log
-/// does not record this put.
-void PutStrayKey(const kv::StateMachine& machine) {
-  auto& store = const_cast<kv::Store&>(machine.store());  // NOLINT(*-const-cast)
-  kv::UndoLog undo_log = std::exchange(store.undo_log(), {});
-  store.Put(kStrayKey, "stray", /*lease=*/0, {.slot = 1, .revision = 1});
-  store.undo_log() = std::move(undo_log);
-}
 
 /// Mostly a recent slot or revision, up to `last`.
 std::uint64_t DrawRecent(std::uint64_t last, Random& random) {

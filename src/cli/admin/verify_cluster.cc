@@ -6,6 +6,7 @@
 
 #include "base/text/plural.h"
 #include "base/text/text.h"
+#include "cli/admin/verify_states.h"
 #include "client/admin.h"
 #include "client/roll.h"
 #include "core/chain/block_format.h"
@@ -57,6 +58,9 @@ class Comparison {
       }
     }
     verdict_.status = Conclude();
+    if (verdict_.status.ok()) {
+      verdict_.status = CompareStates(table);
+    }
     return std::move(verdict_);
   }
 
@@ -240,6 +244,20 @@ class Comparison {
     verdict_.requests += requests;
   }
 
+  Status CompareStates(const Members& table) {
+    std::vector<NodeId> reachable;
+    for (const NodeVerdict& node : verdict_.nodes) {
+      if (node.reachable) {
+        reachable.push_back(node.node);
+      }
+    }
+    const Result<std::vector<NodeId>> equal = VerifyStates(client_, reachable, table);
+    for (NodeVerdict& node : verdict_.nodes) {
+      node.has_equal_state = equal.ok() && std::ranges::count(equal.value(), node.node) > 0;
+    }
+    return equal.status();
+  }
+
   [[nodiscard]] Status Conclude() const {
     for (const NodeVerdict& node : verdict_.nodes) {
       if (!node.problem.ok() && node.problem.code() != Code::kUnavailable) {
@@ -303,6 +321,18 @@ std::string NodeLine(const NodeVerdict& node, const ClusterVerdict& verdict) {
                      : "");
 }
 
+std::string StatesLine(const ClusterVerdict& verdict) {
+  std::vector<NodeId> equal;
+  for (const NodeVerdict& node : verdict.nodes) {
+    if (node.has_equal_state) {
+      equal.push_back(node.node);
+    }
+  }
+  return verdict.nodes.size() == 1 ? "a single node has no other state to compare"
+         : equal.empty()           ? "the states can be compared once all nodes run this release"
+                         : "a majority confirms the whole state of " + text::NodesText(equal);
+}
+
 }  // namespace
 
 ClusterVerdict VerifyCluster(client::Client* client, bool full) {
@@ -326,7 +356,7 @@ std::string VerdictText(const ClusterVerdict& verdict) {
             text::CountText(verdict.common) + " (" + verdict.hash.Hex() + "); " +
             text::Plural(verdict.blocks, "block") + " and " +
             text::Plural(verdict.requests, "request") +
-            " verified: hashes, links, nonces and request roots\n";
+            " verified: hashes, links, nonces and request roots\n" + StatesLine(verdict) + "\n";
   }
   return text;
 }
@@ -358,6 +388,7 @@ text::Json VerdictJson(const ClusterVerdict& verdict) {
     one["first_difference"] =
         node.first_difference ? text::Json(*node.first_difference) : text::Json(nullptr);
     one["blocks"] = node.blocks;
+    one["equal_state"] = node.has_equal_state ? text::Json(true) : text::Json(nullptr);
     if (node.base != 0) {
       one["base"] = node.base;
     }

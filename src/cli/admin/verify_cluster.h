@@ -1,6 +1,6 @@
 #pragma once
-// `cairn verify --cluster`: checks that the nodes of a running cluster have the same chain, and
-// that the chain verifies.
+// `cairn verify --cluster`: checks that the nodes of a running cluster have the same chain, that
+// the chain verifies, and that their states are equal (verify_states.h).
 //
 // Equal hashes at a slot mean equal histories up to it. So one hash of each node is compared at the
 // common slot, the smallest decided slot that any node reports, and another one at the highest slot
@@ -32,6 +32,7 @@ struct NodeVerdict {
   std::uint64_t blocks = 0;              ///< Fetched from this node and verified.
   Status problem;                        ///< Why it does not verify, or not answer.
   bool is_starting = false;              ///< See NodeReport::is_starting.
+  bool has_equal_state = false;          ///< A majority has confirmed its whole state.
 };
 
 struct ClusterVerdict {
@@ -51,7 +52,7 @@ struct ClusterVerdict {
 /// One line for each node, and a summary of what was verified.
 [[nodiscard]] std::string VerdictText(const ClusterVerdict& verdict);
 /// Fields: ok error message common_slot hash reference blocks requests, nodes. Each node has id
-/// reachable decided compared equal first_difference blocks message, and base if it has one.
+/// reachable decided compared equal first_difference blocks equal_state message, and base if it has one.
 [[nodiscard]] text::Json VerdictJson(const ClusterVerdict& verdict);
 
 }  // namespace cairn::cli

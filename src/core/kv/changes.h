@@ -50,6 +50,8 @@ class Effects {
   /// Writes the effects into the table. Returns how old the deleted keys were that lie in no piece, in
   /// the order of their deletion.
   [[nodiscard]] std::vector<Age> End();
+  /// After End, the effects that it has written.
+  [[nodiscard]] std::string_view bytes() const { return bytes_; }
 
   void Nothing(std::size_t place);
   /// A kDel request has deleted its key.

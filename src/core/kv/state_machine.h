@@ -136,6 +136,8 @@ class StateMachine {
 
   /// What was recorded of the block when it was applied (changes.h). Requires: 0 < slot <= applied().
   [[nodiscard]] std::string EffectsOf(Slot slot) const;
+  /// The effects of the block that Apply has just finished.
+  [[nodiscard]] std::string_view last_effects() const { return effects_.bytes(); }
   /// Requires: those effects have a piece with this number.
   [[nodiscard]] std::unique_ptr<const Piece> PieceOf(Slot slot, std::size_t number) const {
     return std::make_unique<const Piece>(*table_, slot, number);

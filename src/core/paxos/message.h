@@ -27,6 +27,27 @@
 
 namespace cairn::paxos {
 
+/// A digest that a node has computed right after it applied a block.
+struct BlockDigest {
+  std::uint64_t block = 0;  ///< The first eight bytes of the block's hash; 0: there is no digest.
+  std::uint64_t value = 0;
+
+  friend bool operator==(const BlockDigest&, const BlockDigest&) = default;
+};
+
+/// What nodes exchange to compare their states (core/replica/state_comparison.h).
+struct StateDigests {
+  BlockDigest outcomes = {};           ///< Of the blocks of the newest second of block time.
+  BlockDigest previous_outcomes = {};  ///< Of the last earlier second that has blocks.
+  BlockDigest state = {};              ///< Of the whole state.
+  bool is_hashing = false;             ///< The sender is computing a newer `state`.
+  bool wants_round = false;
+  Micros round = 0;     ///< When the sender, as leader, started its last round, by its own clock.
+  Slot round_slot = 0;  ///< The slot at which that round compares the whole states.
+
+  friend bool operator==(const StateDigests&, const StateDigests&) = default;
+};
+
 struct Heartbeat {
   Ballot promised;
   bool leading = false;     ///< The sender leads in `promised`.
@@ -59,6 +80,7 @@ struct Heartbeat {
   Micros wall = 0;       ///< The sender's time of day; 0: an older release, which does not send it.
   bool signs_statements = false;  ///< False: an older release, which must not get AskStatement.
   bool signs_changes = false;     ///< False: an older release, which must not be asked for changes.
+  StateDigests digests = {};
 };
 
 struct Prepare {

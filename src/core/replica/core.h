@@ -27,7 +27,7 @@ struct ExitReason {
     kInstalled,
     /// P2: this node's digest at `slot` is not the quorum's. The driver moves the state, all else that is
     /// derived, and then that file to quarantine/. The next run replays, and fetches the agreed file.
-    /// S2, with `slot` 0: a majority has signed another answer. There is no file to replace then.
+    /// S2 and C3, with `slot` 0: a majority has another answer or digest. There is no file to replace then.
     kWrongState,
     /// R7: the data directory is an older copy, as a peer has confirmed on request. The node must begin
     /// anew as another incarnation.

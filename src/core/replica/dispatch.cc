@@ -24,7 +24,10 @@ void Replica::Dispatch(const Inbound& inbound) {
       Overloaded{
           [&](const AskMemory& message) { fencing_.OnAskMemory(from, message); },
           [&](const TellMemory& message) { fencing_.OnTellMemory(from, message); },
-          [&](const paxos::Heartbeat& message) { OnHeartbeat(from, incarnation, message); },
+          [&](const paxos::Heartbeat& message) {
+            OnHeartbeat(from, incarnation, message);
+            comparison_.OnHeartbeat(message);
+          },
           [&](const paxos::Prepare& message) { OnPrepare(from, incarnation, message); },
           [&](const paxos::Promise& message) { OnPromise(from, incarnation, message); },
           [&](const paxos::Refuse& message) { OnRefuse(from, incarnation, message); },

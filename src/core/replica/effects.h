@@ -168,6 +168,8 @@ struct Effects {
   /// P1, from Apply only; 0: none. The state is right behind the block of this slot. Capture it before the
   /// next Apply, write the file, and call OnCheckpointTaken. Give up an earlier one that is unfinished.
   Slot take = 0;
+  /// C2, from Apply only. Capture the state before the next Apply, and call StateComparison::OnHashed.
+  bool hash_state = false;
 };
 
 }  // namespace cairn::replica

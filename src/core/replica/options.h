@@ -45,6 +45,7 @@ struct Options {
   /// size of the last checkpoint if that is more.
   std::uint64_t checkpoint_bytes = std::uint64_t{64} << 20;
   Micros base_patience = 3600 * kSecond;  ///< How long P3 waits for members and backups at most.
+  Micros comparison_interval = 600 * kSecond;  ///< The least time between two regular rounds (C2).
 };
 /// Options with default limits. `seed` must be random; it also names this life.
 [[nodiscard]] Options DefaultOptions(NodeId self, Incarnation incarnation,

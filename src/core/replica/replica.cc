@@ -57,6 +57,10 @@ void Replica::Advance(Micros now, Micros wall) {
 
 void Replica::Tick(Micros now, Micros wall) {
   Advance(now, wall);
+  // The verdict is from the last heartbeats, which have shown this node's digest to the peers.
+  if (comparison_.is_outvoted() && !Ended()) {
+    return core_.Exit({ExitReason::Kind::kWrongState});
+  }
   HandOnRequests();
   if (core_.leader) {
     AskAll();
@@ -234,6 +238,7 @@ void Replica::Apply(Effects* effects) {
   if (Ended()) {
     return;
   }
+  effects->hash_state = comparison_.BeginHashing();
   transfer_.AfterApply();
   requests_.ServeReads();
   requests_.ServeAdmins([this](const Reads::Pending& call) { return Pursue(call); });
@@ -519,6 +524,7 @@ void Replica::SendHeartbeats() {
   }
   was_satisfied_ = IsSatisfied();
   paxos::Heartbeat beat = Beat();
+  beat.digests = comparison_.Beat();
   core_.beat_at = core_.now;
   beat_decided_ = beat.decided;
   // A follower that gets this one behind the blocks, and lacks some, says so.

@@ -24,10 +24,11 @@
 // The replica itself contains roles and agreement: replica.cc (turn, time, roles), dispatch.cc
 // (which message goes to which handler), agreement.cc (the messages of src/core/paxos), sealing.cc (a
 // leader's blocks and probe rounds), signers.cc (who signs heads), describe.cc (what people are told),
-// manage.cc (calls of admins). Six objects do the rest:
+// manage.cc (calls of admins). Seven objects do the rest:
 // ClientRequests takes a client's request to its answer, StateTransfer fetches blocks and checkpoints from
 // peers and prunes, Fencing decides which senders count, Heads gathers signatures of the history, Handover
-// finds a successor, MemberChanges adds and removes members. They share Core and Disks (which disks are full).
+// finds a successor, MemberChanges adds and removes members, StateComparison finds a wrong state. They share
+// Core and Disks (which disks are full).
 
 #include <algorithm>
 #include <map>
@@ -50,6 +51,7 @@
 #include "core/replica/proofs/heads.h"
 #include "core/replica/proofs/statements.h"
 #include "core/replica/repetition.h"
+#include "core/replica/state_comparison.h"
 #include "core/replica/thrifty_quorum.h"
 #include "core/replica/transfer/state_transfer.h"
 
@@ -145,6 +147,9 @@ class Replica {
   /// Signed answers under a head. The driver lends its stored data to Statements::Work.
   [[nodiscard]] const Statements& statements() const { return statements_; }
   [[nodiscard]] Statements& statements() { return statements_; }
+  /// The driver reports the digest of the state here.
+  [[nodiscard]] const StateComparison& comparison() const { return comparison_; }
+  [[nodiscard]] StateComparison& comparison() { return comparison_; }
   /// Fetching and pruning: the driver reports its work on checkpoint files here.
   [[nodiscard]] const StateTransfer& transfer() const { return transfer_; }
   [[nodiscard]] StateTransfer& transfer() { return transfer_; }
@@ -304,7 +309,7 @@ class Replica {
   /// Tells watched followers what is decided, unless the next block or decision does so in a moment.
   void TellWatched();
   void StartProbe();
-  /// Applies as many decided blocks as fit into a turn. It stops behind a checkpoint that is to be taken.
+  /// Applies as many decided blocks as fit into a turn. It stops where the state is to be captured.
   void ApplyDecided(Effects* effects);
   /// R6: a block is applied only when it is decided and durable here.
   [[nodiscard]] Slot LastToApply() const { return std::min(core_.log().decided(), durable_.tip); }
@@ -323,6 +328,7 @@ class Replica {
   StateTransfer transfer_;
   Heads heads_;
   Statements statements_{core_, heads_};
+  StateComparison comparison_{core_};
   Fencing fencing_;
   Handover handover_{core_, disks_};
   MemberChanges changes_{core_, heads_, requests_.lease_times()};

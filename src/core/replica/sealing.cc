@@ -86,7 +86,7 @@ void Replica::ApplyDecided(Effects* effects) {
   // What has waited for a block gets its turn before the next one can pause.
   const Slot last = core_.machine->paused() ? core_.machine->applied() + 1 : LastToApply();
   while (core_.machine->applied() < last && requests < kRequestsATurn && bytes < kBytesATurn &&
-         !keys.IsSpent() && !core_.machine->MayWait()) {
+         !keys.IsSpent() && !core_.machine->MayWait() && !comparison_.IsDue()) {
     const BlockPtr block = core_.log().At(core_.machine->applied() + 1);
     CAIRN_CHECK(block != nullptr, "a block is in memory until it is applied");
     const std::optional<std::vector<kv::Outcome>> outcomes = core_.machine->Apply(block, &keys);
@@ -95,6 +95,7 @@ void Replica::ApplyDecided(Effects* effects) {
     }
     requests += outcomes->size();
     bytes += block->encoded.size();
+    comparison_.OnApplied(*block, *outcomes);
     requests_.OnApplied(*block, *outcomes);
     heads_.OnApplied(*block);
     core_.effects.applied.push_back({block->slot(), block->hash});

@@ -179,7 +179,7 @@ Result<api::CallBody> TakeBody(wire::Call& call, FieldCheck& check) {
     case wire::Call::kReload:
       return api::CallBody(api::ReloadCall{});
     case wire::Call::kStatus:
-      return api::CallBody(api::StatusCall{});
+      return api::CallBody(api::StatusCall{call.status().compare()});
     case wire::Call::kChain:
       return api::CallBody(Take(call.chain(), check));
     case wire::Call::kFault:
@@ -309,6 +309,10 @@ api::StatusReport Take(wire::StatusReport* from, FieldCheck& check) {
   replica.lost_parts = from->lost_parts();
   TakePruning(from, check, &report);
   TakeMembers(from, check, &report);
+  const wire::ComparisonStatus& comparison = from->comparison();
+  report.comparison = {comparison.requested(),    comparison.confirmed(),
+                       comparison.age(),          comparison.differences(),
+                       comparison.hashed_bytes(), comparison.is_disputed()};
   replica.version = std::max(from->version(), kFirstVersion);
   replica.speaks = std::max(from->speaks(), kFirstVersion);
   replica.all_speak = from->all_speak();

@@ -68,7 +68,9 @@ void Put(const api::LeaseCall& from, wire::Call& call) {
   call.mutable_lease()->set_id(from.id);
   call.mutable_lease()->set_renew(from.renew);
 }
-void Put(const api::StatusCall& /*from*/, wire::Call& call) { call.mutable_status(); }
+void Put(const api::StatusCall& from, wire::Call& call) {
+  call.mutable_status()->set_compare(from.compare);
+}
 void Put(const api::ManageCall& from, wire::Call& call) { Fill(from, call.mutable_manage()); }
 void Put(const api::ReloadCall& /*from*/, wire::Call& call) { call.mutable_reload(); }
 void Put(const api::ChainCall& from, wire::Call& call) {
@@ -191,6 +193,15 @@ void FillMembers(const api::StatusReport& from, wire::StatusReport* to) {
   }
 }
 
+void FillComparison(const api::ComparisonStatus& from, wire::ComparisonStatus* to) {
+  to->set_requested(from.requested);
+  to->set_confirmed(from.confirmed);
+  to->set_age(from.age);
+  to->set_differences(from.differences);
+  to->set_hashed_bytes(from.hashed_bytes);
+  to->set_is_disputed(from.is_disputed);
+}
+
 void Put(const api::StatusReport& from, wire::Reply& reply, BlockLoan& /*loan*/) {
   wire::StatusReport* to = reply.mutable_status();
   const api::ReplicaStatus& replica = from.replica;
@@ -227,6 +238,7 @@ void Put(const api::StatusReport& from, wire::Reply& reply, BlockLoan& /*loan*/)
   to->set_lost_parts(replica.lost_parts);
   FillPruning(from, to);
   FillMembers(from, to);
+  FillComparison(from.comparison, to->mutable_comparison());
   to->set_version(replica.version);
   to->set_speaks(replica.speaks);
   to->set_all_speak(replica.all_speak);

@@ -27,6 +27,16 @@ replica::Seen CheckedSeen(const wire::Seen& from, FieldCheck& check) {
           .commits = CheckedSlot(from.commits(), check)};
 }
 
+paxos::StateDigests CheckedDigests(const wire::StateDigests& from, FieldCheck& check) {
+  return {.outcomes = {from.outcomes().block(), from.outcomes().value()},
+          .previous_outcomes = {from.previous_outcomes().block(), from.previous_outcomes().value()},
+          .state = {from.state().block(), from.state().value()},
+          .is_hashing = from.is_hashing(),
+          .wants_round = from.wants_round(),
+          .round = from.round(),
+          .round_slot = CheckedSlot(from.round_slot(), check)};
+}
+
 paxos::Heartbeat Take(const wire::Heartbeat& from, FieldCheck& check) {
   constexpr std::uint32_t kNodeBits = ((1U << kMaxNodes) - 1) << 1;
   check.Require((from.heard() & ~kNodeBits) == 0, "it hears a node that no cluster can have");
@@ -56,7 +66,8 @@ paxos::Heartbeat Take(const wire::Heartbeat& from, FieldCheck& check) {
           .kept = CheckedSlot(from.kept(), check),
           .wall = from.wall(),
           .signs_statements = from.signs_statements(),
-          .signs_changes = from.signs_changes()};
+          .signs_changes = from.signs_changes(),
+          .digests = CheckedDigests(from.digests(), check)};
 }
 
 paxos::Prepare Take(const wire::Prepare& from, FieldCheck& check) {

@@ -25,6 +25,20 @@ void FillSeen(const replica::Seen& from, wire::Seen* to) {
   to->set_commits(from.commits);
 }
 
+void FillDigests(const paxos::StateDigests& from, wire::StateDigests* to) {
+  const auto fill = [](const paxos::BlockDigest& digest, wire::BlockDigest* field) {
+    field->set_block(digest.block);
+    field->set_value(digest.value);
+  };
+  fill(from.outcomes, to->mutable_outcomes());
+  fill(from.previous_outcomes, to->mutable_previous_outcomes());
+  fill(from.state, to->mutable_state());
+  to->set_is_hashing(from.is_hashing);
+  to->set_wants_round(from.wants_round);
+  to->set_round(from.round);
+  to->set_round_slot(from.round_slot);
+}
+
 // Encoding: one Put function for each message type.
 
 void Put(const paxos::Heartbeat& from, PeerMessage& message, BlockLoan& /*loan*/) {
@@ -60,6 +74,9 @@ void Put(const paxos::Heartbeat& from, PeerMessage& message, BlockLoan& /*loan*/
   to->set_wall(from.wall);
   to->set_signs_statements(from.signs_statements);
   to->set_signs_changes(from.signs_changes);
+  if (from.digests != paxos::StateDigests{}) {
+    FillDigests(from.digests, to->mutable_digests());
+  }
 }
 
 void Put(const paxos::Prepare& from, PeerMessage& message, BlockLoan& /*loan*/) {

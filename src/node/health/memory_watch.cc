@@ -24,7 +24,8 @@ MemoryWatch::MemoryWatch(replica::Replica* replica, DurableState* memory)
       memory_(memory),
       disk_(memory->directory.path()),
       scrub_(memory->ledger.get(), memory->state.get(), replica->acceptor().log(),
-             kScrubRestSeconds, memory->base.get()) {}
+             kScrubRestSeconds, memory->base.get()),
+      state_(&replica->comparison(), memory->state.get()) {}
 
 void MemoryWatch::Look(Micros now, bool plays_full, std::uint64_t kept) {
   const auto say = [](const std::string& line) { spdlog::warn(line); };
@@ -38,6 +39,8 @@ void MemoryWatch::Look(Micros now, bool plays_full, std::uint64_t kept) {
   if (const auto damage = scrub_.TakeDamage()) {
     OnDamage(damage->of_state ? DamagedPart::kState : DamagedPart::kLedger,
              damage->problem.message());
+  } else if (const Status hashed = state_.Poll(); !hashed.ok()) {
+    OnDamage(DamagedPart::kState, hashed.message());
   }
   if (const auto trouble = scrub_.trouble()) {
     OnBadRead(*trouble, now);
@@ -96,7 +99,10 @@ void MemoryWatch::OnWrongState(Slot slot) {
       "ITS STATE DIFFERS: its {} has another digest than that of a quorum, so its earlier answers "
       "may have been wrong. It keeps the state in {}/quarantine, and rebuilds. Check this "
       "machine's memory and disk",
-      slot == 0 ? "answer for a proof" : "checkpoint of slot " + std::to_string(slot), path);
+      slot != 0                              ? "checkpoint of slot " + std::to_string(slot)
+      : replica_->comparison().is_outvoted() ? "state"
+                                             : "answer for a proof",
+      path);
 }
 
 void MemoryWatch::Wipe() {

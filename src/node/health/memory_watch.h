@@ -8,6 +8,7 @@
 #include "node/durable_state.h"
 #include "node/health/disk_watch.h"
 #include "node/health/scrub.h"
+#include "node/health/state_monitor.h"
 #include "storage/directory/damage.h"
 
 namespace cairn::node {
@@ -28,7 +29,7 @@ class MemoryWatch {
   void OnBadRead(const Status& problem, Micros now);
   /// The ledger has taken a peer's base, from which the next start loads the state.
   void OnNewBase();
-  /// The checkpoint at that slot shows that this node's state is not that of the quorum.
+  /// This node's state is not that of the quorum. `slot` names the checkpoint that shows this, or is 0.
   void OnWrongState(Slot slot);
   /// Gives up all data of this node: the next start begins with nothing, as a new incarnation.
   void Wipe();
@@ -37,6 +38,8 @@ class MemoryWatch {
   [[nodiscard]] const std::optional<std::string>& must_restart() const { return must_restart_; }
   [[nodiscard]] const DiskWatch& disk() const { return disk_; }
   [[nodiscard]] const Scrub& scrub() const { return scrub_; }
+  [[nodiscard]] const StateMonitor& state() const { return state_; }
+  [[nodiscard]] StateMonitor& state() { return state_; }
   /// The last complaint about the speed of the disk.
   [[nodiscard]] const std::optional<std::string>& slow_disk() const { return slow_disk_; }
   /// The last read that failed without being damage.
@@ -51,6 +54,7 @@ class MemoryWatch {
   DurableState* memory_;
   DiskWatch disk_;
   Scrub scrub_;
+  StateMonitor state_;
   std::optional<std::string> slow_disk_;
   std::optional<std::string> unreadable_;
   Micros unreadable_at_ = 0;

@@ -145,6 +145,10 @@ constexpr auto kRows = std::to_array<Row>({
      "Time for which its base has stayed below the agreed checkpoint."},
     {Figure::kStateDiffered, kGauge, "cairn_state_differed",
      "Whether its quarantine has a checkpoint whose digest was not the quorum's."},
+    {Figure::kComparisonAge, kGauge, "cairn_state_comparison_age_seconds",
+     "Time since a majority last confirmed its whole state, or else since its start."},
+    {Figure::kStateMismatches, kCounter, "cairn_state_mismatches_total",
+     "Times that it has found another state at a peer."},
     {Figure::kInstallParts, kGauge, "cairn_install_parts",
      "Parts of the checkpoint that it fetches; 0: it fetches none."},
     {Figure::kInstallFetchedParts, kGauge, "cairn_install_fetched_parts",
@@ -280,6 +284,8 @@ void Metrics::Set(const api::StatusReport& report) {
   set(Figure::kPendingSlot, status.pending);
   set(Figure::kAgreedSlot, status.agreed);
   set(Figure::kStateDiffered, report.differed != 0);
+  set(Figure::kComparisonAge, report.comparison.age);
+  set(Figure::kStateMismatches, report.comparison.differences);
   set(Figure::kInstallParts, status.parts);
   set(Figure::kInstallFetchedParts, status.parts_here);
   set(Figure::kLostParts, status.lost_parts);

@@ -75,6 +75,8 @@ enum class Figure : std::uint8_t {
   kCheckpointSeconds,
   kPruningWaits,
   kStateDiffered,
+  kComparisonAge,
+  kStateMismatches,
   kInstallParts,
   kInstallFetchedParts,
   kLostParts,

@@ -222,7 +222,12 @@ api::ReplyBody Service::Serve(const api::Hello& /*call*/) const {
                       status.leader,   status.speaks, status.version};
 }
 
-api::ReplyBody Service::Serve(const api::StatusCall& /*call*/) const { return hooks_.report(); }
+api::ReplyBody Service::Serve(const api::StatusCall& call) const {
+  if (call.compare) {
+    replica_->comparison().Request();
+  }
+  return hooks_.report();
+}
 
 api::ReplyBody Service::Serve(const api::ChainCall& call) const {
   // An undecided block is shown only once it is on the disk. Decided blocks that a slow disk still lacks

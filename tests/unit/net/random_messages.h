@@ -97,33 +97,35 @@ class RandomMessages {
   /// One message of every type between nodes.
   std::vector<replica::Message> EveryPeerMessage() {
     return {
-        paxos::Heartbeat{Ballot(),
-                         true,
-                         true,
-                         static_cast<std::uint32_t>(Number(1, 511)) << 1,
-                         Ballot(),
-                         AnySlot(),
-                         AnySlot(),
-                         true,
-                         Wide(),
-                         Wide(),
-                         Wide(),
-                         true,
-                         SignerKey{AnyHash().bytes},
-                         true,
-                         Wide(),
-                         2,
-                         2,
-                         true,
-                         AnySlot(),
-                         AnySlot(),
-                         AnyHash(),
-                         true,
-                         true,
-                         900,
-                         Wide(),
-                         true,
-                         true},
+        paxos::Heartbeat{
+            Ballot(),
+            true,
+            true,
+            static_cast<std::uint32_t>(Number(1, 511)) << 1,
+            Ballot(),
+            AnySlot(),
+            AnySlot(),
+            true,
+            Wide(),
+            Wide(),
+            Wide(),
+            true,
+            SignerKey{AnyHash().bytes},
+            true,
+            Wide(),
+            2,
+            2,
+            true,
+            AnySlot(),
+            AnySlot(),
+            AnyHash(),
+            true,
+            true,
+            900,
+            Wide(),
+            true,
+            true,
+            {{Wide(), Wide()}, {Wide(), Wide()}, {Wide(), Wide()}, true, true, Wide(), AnySlot()}},
         paxos::Prepare{Ballot(), AnySlot(), Ballot(), AnySlot(), AnyHash()},
         paxos::Promise{Ballot(), Ballot(), AnySlot(), AnySlot(), Chain(3), AnyHash(), AnySlot()},
         paxos::Refuse{Ballot()},
@@ -184,7 +186,7 @@ class RandomMessages {
             api::RangeCall{Bytes(40), Bytes(40), Wide(), true, false, true, api::View::kChanges,
                            Wide(), 7, 500, true},
             api::LeaseCall{Wide(), true},
-            api::StatusCall{},
+            api::StatusCall{true},
             api::ChainCall{AnySlot(), AnySlot()},
             api::FaultCall{api::FaultCall::Kind::kFailLink, Node(), Node(), 0},
             api::FaultCall{api::FaultCall::Kind::kFixLink, Node(), Node(), 0},
@@ -246,6 +248,7 @@ class RandomMessages {
     report.replica.pruning_waits = Bytes(40);
     report.disk = {Wide(), Wide(), Wide(), Wide(), Wide(), Wide(), Wide()};
     report.differed = AnySlot();
+    report.comparison = {Wide(), Wide(), Wide(), Wide(), Wide(), true};
     report.replica.voters = 2;
     report.replica.removed = 17;
     report.listens = {"db4", 5001, 5101, 8001, 2379, {7}};
@@ -382,7 +385,7 @@ inline auto Fields(const paxos::Heartbeat& m) {
   return std::tie(m.promised, m.leading, m.satisfied, m.heard, m.accepted, m.tip, m.decided, m.full,
                   m.sent, m.echo, m.held, m.behind_blocks, m.signer_key.bytes, m.watched, m.leaving,
                   m.base, m.checkpoint, m.digest, m.taking, m.reserve, m.kept, m.wall,
-                  m.signs_statements, m.signs_changes);
+                  m.signs_statements, m.signs_changes, m.digests);
 }
 inline auto Fields(const paxos::Prepare& m) {
   return std::tie(m.ballot, m.decided, m.accepted, m.tip, m.tip_hash);
@@ -444,7 +447,7 @@ inline auto Fields(const replica::ForwardAnswer& m) {
   return std::tuple_cat(std::tie(m.token), Fields(m.answer));
 }
 inline auto Fields(const api::Hello& /*m*/) { return std::tuple<>(); }
-inline auto Fields(const api::StatusCall& /*m*/) { return std::tuple<>(); }
+inline auto Fields(const api::StatusCall& m) { return std::tie(m.compare); }
 inline auto Fields(const api::ReloadCall& /*m*/) { return std::tuple<>(); }
 inline auto Fields(const api::Write& m) { return std::tie(m.request); }
 inline auto Fields(const api::Read& m) { return std::tie(m.key); }
@@ -475,7 +478,7 @@ inline auto Fields(const api::StatusReport& m) {
                          m.notes, m.formed, m.cluster_key, m.signers, r.base, r.installs, r.parts,
                          r.parts_here, r.lost_parts, r.policy, r.pending, r.agreed, r.pending_bytes,
                          r.base_bytes, r.pruning_waits, m.disk, m.differed, r.voters, r.removed,
-                         m.listens, m.members, m.differences, m.coded_notes);
+                         m.listens, m.members, m.differences, m.coded_notes, m.comparison);
 }
 inline auto Fields(const api::ChainPart& m) {
   return std::make_tuple(m.tip, m.decided, Fields(m.blocks));

@@ -36,6 +36,7 @@ TEST(CheckpointerTest, ANodeWithAWrongStateFindsThatOutAndTakesTheStateOfTheQuor
   const NodeId wrong = leader % 3 + 1;
   nodes.Put(leader, "a", "right");
   ASSERT_TRUE(nodes.RunUntil([&] { return nodes[wrong].machine().Get("a").has_value(); }));
+  ASSERT_TRUE(nodes.RunUntil([&] { return nodes[wrong].Report().comparison.confirmed > 0; }));
   const std::string row = kv::kEntryPrefix + std::string("a");
   std::string record = nodes.memory(wrong).state->Get(row).value();
   record.back() ^= 1;

@@ -1,0 +1,82 @@
+#include "cli/admin/verify_states.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include "base/common/return_if_error.h"
+#include "base/system/progress.h"
+#include "base/text/text.h"
+#include "client/admin.h"
+
+namespace cairn::cli {
+namespace {
+
+constexpr Micros kComparisonPoll = 50'000;
+
+/// Returns kIntegrity if the node knows of a difference, or has noticed one since its status was `first`.
+Status CheckDifferences(const api::StatusReport& report, const api::ComparisonStatus& first) {
+  const std::string node = "node " + std::to_string(report.replica.node);
+  if (const auto note = report.coded_notes.find(api::NoteCode::kStatesDiffer);
+      note != report.coded_notes.end()) {
+    return Status::Integrity("THE STATES DIFFER, as " + node + " reports: " + note->second);
+  }
+  return report.comparison.is_disputed || report.comparison.differences > first.differences
+             ? Status::Integrity("THE STATES DIFFER, as " + node +
+                                 " reports: `cairn status` and the logs name the nodes")
+             : Status::Ok();
+}
+
+}  // namespace
+
+Result<std::vector<NodeId>> VerifyStates(client::Client* client, const std::vector<NodeId>& nodes,
+                                         const Members& members) {
+  const client::Environment& environment = client->environment();
+  system::Progress progress(system::Progress::Terminal());
+  std::map<NodeId, api::ComparisonStatus> requests;
+  std::vector<NodeId> answering = nodes;
+  std::uint64_t most_bytes = 0;
+  for (Micros deadline = environment.now() + client->timeout();;) {
+    std::vector<NodeId> confirmed;
+    std::vector<NodeId> awaited;
+    for (const NodeId node : std::vector(answering)) {
+      const Result<api::StatusReport> report = client::Expect<api::StatusReport>(
+          client->Ask(node, api::StatusCall{.compare = !requests.contains(node)}, /*repeat=*/true));
+      if (!report.ok()) {
+        std::erase(answering, node);
+        continue;
+      }
+      const api::ComparisonStatus& status = report->comparison;
+      if (status.requested == 0) {
+        return std::vector<NodeId>();
+      }
+      api::ComparisonStatus& first = requests.try_emplace(node, status).first->second;
+      CAIRN_RETURN_IF_ERROR(CheckDifferences(report.value(), first));
+      // A node that has restarted counts anew, and compares its state without a request.
+      if (status.confirmed >= std::min(first.requested, status.requested)) {
+        confirmed.push_back(node);
+      } else if (report->replica.quorum && !report->replica.full) {
+        awaited.push_back(node);  // The other nodes take no blocks, and may never reach the slot.
+      }
+      if (status.hashed_bytes > most_bytes) {
+        most_bytes = status.hashed_bytes;
+        deadline = environment.now() + client->timeout();
+      }
+    }
+    const auto voters = static_cast<std::size_t>(
+        std::ranges::count_if(confirmed, [&](NodeId node) { return members.HasVoter(node); }));
+    if (awaited.empty() && voters >= QuorumOf(members.CountVoters())) {
+      return confirmed;
+    }
+    if (environment.now() >= deadline) {
+      return Status::Unavailable(
+          "the chains are equal, but the states " +
+          (awaited.empty() ? "of a majority" : "of " + text::NodesText(awaited)) +
+          " were not compared in time: check `cairn status`, or pass a longer --timeout");
+    }
+    progress.Show(0, 0, [&] { return "comparing the states: " + text::SizeText(most_bytes); });
+    environment.sleep(kComparisonPoll);
+  }
+}
+
+}  // namespace cairn::cli

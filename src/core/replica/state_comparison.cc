@@ -1,0 +1,242 @@
+#include "core/replica/state_comparison.h"
+
+#include <algorithm>
+
+#include "base/common/coding.h"
+#include "core/kv/digests.h"
+
+namespace cairn::replica {
+namespace {
+
+/// The outcomes of a peer that is further behind than this many seconds are not compared.
+constexpr std::size_t kKeptSeconds = 64;
+/// A leader starts rounds at most this often.
+constexpr Micros kMinRoundInterval = kSecond / 4;
+/// Regular rounds take at most a sixteenth of the time, so on average they read as slowly as the scrub.
+constexpr Micros kRestPerHashTime = 15;
+constexpr unsigned kMaxRoundBackoffs = 5;
+constexpr Micros kVerdictTimeout = kSecond;
+
+std::uint64_t TagOfBlock(const Hash& hash) { return Reader(ViewOf(hash.bytes)).U64(); }
+
+}  // namespace
+
+StateComparison::StateComparison(Core& core) : core_(core), confirmed_at_(core.now) {
+  if (const BlockPtr block = core_.log().At(core_.machine->applied())) {
+    second_ = block->header.time / kSecond;
+  }
+}
+
+void StateComparison::Request() {
+  ++requested_;
+  attempts_ = 0;
+  retry_at_ = 0;
+}
+
+void StateComparison::OnApplied(const Block& block, std::span<const kv::Outcome> outcomes) {
+  const Micros second = block.header.time / kSecond;
+  if (std::exchange(second_, second).value_or(second) != second) {
+    has_whole_second_ = true;
+    outcomes_.emplace_front();
+    outcomes_.resize(std::min(outcomes_.size(), kKeptSeconds));
+  }
+  if (has_whole_second_) {
+    OwnDigest& newest = outcomes_.front();
+    const std::uint64_t value =
+        kv::DigestOutcomes(newest.digest.value, outcomes, core_.machine->last_effects());
+    newest = {block.slot(), {TagOfBlock(block.hash), value}};
+  }
+}
+
+void StateComparison::OnHeartbeat(const paxos::Heartbeat& heartbeat) {
+  const paxos::StateDigests& digests = heartbeat.digests;
+  if (heartbeat.leading && heartbeat.promised == core_.acceptor.promised() &&
+      digests.round > (heartbeat.promised == round_ballot_ ? round_ : 0)) {
+    Join(heartbeat.promised, digests.round, digests.round_slot);
+  }
+}
+
+void StateComparison::Join(const Ballot& ballot, Micros round, Slot slot) {
+  round_ballot_ = ballot;
+  round_ = round;
+  round_slot_ = slot;
+  awaits_slot_ = slot >= core_.machine->applied();
+  if (awaits_slot_) {
+    BackOff();
+    attempts_ = std::min(attempts_ + 1, kMaxRoundBackoffs);
+  }
+}
+
+void StateComparison::BackOff() {
+  retry_at_ = core_.now + (core_.AtLeast(std::max(hash_time_, kSecond / 2)) << attempts_);
+}
+
+bool StateComparison::IsDue() const {
+  return awaits_slot_ && core_.machine->applied() == round_slot_ && !core_.machine->paused() &&
+         !hashing_;
+}
+
+bool StateComparison::BeginHashing() {
+  if (!IsDue()) {
+    awaits_slot_ = awaits_slot_ && core_.machine->applied() <= round_slot_;
+    return false;
+  }
+  awaits_slot_ = false;
+  hashing_ = {{round_slot_, {TagOfBlock(core_.machine->applied_hash())}}, requested_, core_.now};
+  return true;
+}
+
+void StateComparison::OnHashed(std::optional<std::uint64_t> digest) {
+  const Hashing done = std::exchange(hashing_, std::nullopt).value_or(Hashing{});
+  hash_time_ = core_.now - done.began;
+  BackOff();
+  if (digest) {
+    hashed_ = done;
+    hashed_.state.digest.value = *digest;
+    is_confirmed_ = false;
+  }
+}
+
+const paxos::StateDigests* StateComparison::DigestsOf(NodeId node) const {
+  const bool is_heard = core_.IsPeer(node) && core_.election.Heard(node, core_.now);
+  const paxos::Heartbeat* const last = is_heard ? core_.election.Last(node) : nullptr;
+  return last != nullptr ? &last->digests : nullptr;
+}
+
+bool StateComparison::AnyPeerHas(bool paxos::StateDigests::* flag) const {
+  return std::ranges::any_of(core_.members().all, [&](const Member& member) {
+    const paxos::StateDigests* const digests = DigestsOf(member.id);
+    return digests != nullptr && digests->*flag;
+  });
+}
+
+paxos::StateDigests StateComparison::Beat() {
+  std::erase_if(differences_,
+                [this](const auto& each) { return core_.members().Find(each.first) == nullptr; });
+  const bool is_alone = core_.members().all.size() == 1;
+  if (is_alone) {
+    confirmed_request_ = requested_;
+    confirmed_at_ = core_.now;
+  } else if (hashed_.state.slot != 0 && Compare(Subject::kState, hashed_.state)) {
+    OnStateConfirmed();
+  }
+  for (const Member& member : core_.members().all) {
+    if (const paxos::StateDigests* const digests = DigestsOf(member.id)) {
+      CompareOutcomes(digests->previous_outcomes);
+      CompareOutcomes(digests->outcomes);
+    }
+  }
+
+  // Under load, the slot of a round lies ahead, so that the peers learn of it before they apply it.
+  const Slot tip = core_.log().tip();
+  const Slot growth = tip - std::min(tip, std::exchange(beat_tip_, tip));
+  const bool is_hashing = hashing_ || AnyPeerHas(&paxos::StateDigests::is_hashing);
+  if (core_.leader && core_.Formed() && !is_alone && !is_hashing &&
+      (round_ballot_ != core_.leader->ballot() ||
+       core_.now >= round_ + core_.AtLeast(kMinRoundInterval)) &&
+      (WantsRound() || AnyPeerHas(&paxos::StateDigests::wants_round))) {
+    Join(core_.leader->ballot(), core_.now, tip + (growth > 1 ? 2 * growth : 0));
+  }
+  const bool has_round = core_.leader && round_ballot_ == core_.leader->ballot();
+  return {.outcomes = outcomes_.empty() ? paxos::BlockDigest{} : outcomes_[0].digest,
+          .previous_outcomes = outcomes_.size() < 2 ? paxos::BlockDigest{} : outcomes_[1].digest,
+          .state = hashed_.state.digest,
+          .is_hashing = hashing_.has_value(),
+          .wants_round = !is_hashing && WantsRound(),
+          .round = has_round ? round_ : 0,
+          .round_slot = has_round ? round_slot_ : 0};
+}
+
+bool StateComparison::WantsRound() const {
+  const Micros rest = std::max(core_.options.comparison_interval, kRestPerHashTime * hash_time_);
+  const bool hears_differing_peer = std::ranges::any_of(
+      differences_, [this](const auto& each) { return DigestsOf(each.first) != nullptr; });
+  // A node that catches up will reach the slot of the present round.
+  const bool is_catching_up = awaits_slot_ && round_slot_ <= core_.GoalSlot();
+  return core_.now >= retry_at_ && !is_catching_up &&
+         (confirmed_request_ < requested_ || core_.now >= confirmed_at_ + rest ||
+          hears_differing_peer);
+}
+
+void StateComparison::CompareOutcomes(const paxos::BlockDigest& of_peer) {
+  const auto own = std::ranges::find(outcomes_, of_peer.block,
+                                     [](const OwnDigest& each) { return each.digest.block; });
+  if (own != outcomes_.end() && own->digest != of_peer) {
+    Compare(Subject::kOutcomes, *own);
+  }
+}
+
+bool StateComparison::Compare(Subject subject, const OwnDigest& own) {
+  const bool of_state = subject == Subject::kState;
+  std::map<NodeId, std::uint64_t> values = {{core_.options.self, own.digest.value}};
+  for (const Member& member : core_.members().all) {
+    if (const paxos::StateDigests* const all = DigestsOf(member.id)) {
+      const paxos::BlockDigest& digest = of_state ? all->state
+                                         : all->outcomes.block == own.digest.block
+                                             ? all->outcomes
+                                             : all->previous_outcomes;
+      if (digest.block == own.digest.block) {
+        values[member.id] = digest.value;
+      }
+    }
+  }
+  const auto has_majority = [&](std::uint64_t value) {
+    return paxos::HasQuorum(core_.members(), [&](const Member& voter) {
+      return core_.Votes(voter.id) && values.contains(voter.id) && values.at(voter.id) == value;
+    });
+  };
+  const bool is_confirmed = has_majority(own.digest.value);
+  const bool awaits_votes =
+      of_state && !is_confirmed && AnyPeerHas(&paxos::StateDigests::is_hashing);
+  for (const auto& [node, value] : values) {
+    if (value == own.digest.value) {
+      if (of_state && (!differences_.contains(node) || differences_.at(node).slot <= own.slot)) {
+        equal_at_[node] = own.slot;
+        differences_.erase(node);
+      }
+    } else if (has_majority(value) && core_.members().CountVoters() > 1) {
+      is_outvoted_ = true;
+    } else if (!awaits_votes && (of_state || own.slot > equal_at_[node])) {
+      const auto [entry, is_new] = differences_.try_emplace(node, Difference{.since = core_.now});
+      entry->second.slot = std::max(entry->second.slot, own.slot);
+      entry->second.is_outvoted |= is_confirmed;
+      difference_count_ += is_new ? 1 : 0;
+    }
+  }
+  return is_confirmed;
+}
+
+void StateComparison::OnStateConfirmed() {
+  if (std::exchange(is_confirmed_, true)) {
+    return;
+  }
+  confirmed_request_ = hashed_.request;
+  confirmed_at_ = core_.now;
+  for (auto& [node, difference] : differences_) {
+    difference.is_outvoted |= difference.slot <= hashed_.state.slot;
+  }
+  if (differences_.empty()) {
+    attempts_ = 0;
+    retry_at_ = 0;
+  }
+}
+
+std::map<NodeId, StateComparison::Difference> StateComparison::Differences() const {
+  std::map<NodeId, Difference> reported = differences_;
+  std::erase_if(reported, [this](const auto& each) {
+    return !each.second.is_outvoted && core_.now < each.second.since + kVerdictTimeout;
+  });
+  return reported;
+}
+
+api::ComparisonStatus StateComparison::Report() const {
+  return {.requested = requested_,
+          .confirmed = confirmed_request_,
+          .age = (core_.now - confirmed_at_) / kSecond,
+          .differences = difference_count_,
+          .is_disputed = is_outvoted_ || std::ranges::any_of(Differences(), [](const auto& each) {
+                           return !each.second.is_outvoted;
+                         })};
+}
+
+}  // namespace cairn::replica

@@ -1,0 +1,38 @@
+#pragma once
+// The node's part in the comparison of states (core/replica/state_comparison.h). It hashes the state when the
+// replica asks for that, and reports differences in the log and in the status.
+
+#include <memory>
+#include <string>
+
+#include "api/status_report.h"
+#include "core/replica/state_comparison.h"
+#include "storage/state/state_hasher.h"
+
+namespace cairn::node {
+
+class StateMonitor {
+ public:
+  /// Owns neither argument.
+  StateMonitor(replica::StateComparison* comparison, storage::State* state)
+      : comparison_(comparison), state_(state) {}
+
+  /// Carries out Effects::hash_state.
+  void BeginHashing() { hasher_ = std::make_unique<storage::StateHasher>(state_); }
+  /// Call it once a tick. Returns kIntegrity if the hashing has found the state damaged.
+  [[nodiscard]] Status Poll();
+  /// Whether the loop should tick often.
+  [[nodiscard]] bool AwaitsTicks() const { return hasher_ != nullptr && hasher_->is_copying(); }
+  void Describe(api::StatusReport* report) const;
+
+ private:
+  /// Returns an empty string if no state differs.
+  [[nodiscard]] std::string DescribeDifferences() const;
+
+  replica::StateComparison* comparison_;
+  storage::State* state_;
+  std::unique_ptr<storage::StateHasher> hasher_;
+  std::string logged_;  // The last result of DescribeDifferences.
+};
+
+}  // namespace cairn::node

@@ -1,0 +1,55 @@
+#include "storage/state/state_hasher.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/common/limits.h"
+#include "base/system/clock.h"
+#include "core/kv/digests.h"
+
+namespace cairn::storage {
+namespace {
+
+/// The thread rests after so many bytes, which is a millisecond or two of work on small rows.
+constexpr std::size_t kHashedBetweenRests = std::size_t{128} << 10;
+
+}  // namespace
+
+std::optional<Result<std::uint64_t>> StateHasher::Poll() {
+  if (worker_.started()) {
+    return worker_.IsBusy() ? std::nullopt : digest_;
+  }
+  if (frozen_->CopySome()) {
+    if (!worker_.Start()) {
+      return Status::Other("the system refuses another thread.");
+    }
+    worker_.Post([this] { Run(); });
+  }
+  return std::nullopt;
+}
+
+void StateHasher::Run() {
+  std::size_t unpaced = 0;
+  Micros began = system::ThreadTime();
+  const std::optional<std::uint64_t> digest = kv::DigestState(*frozen_, [&](std::size_t bytes) {
+    if (unpaced += bytes; unpaced < kHashedBetweenRests) {
+      return true;
+    }
+    bytes_ += unpaced;
+    const Micros took = system::ThreadTime() - began;
+    began += took;
+    const std::chrono::duration<double> rest(
+        std::max(static_cast<double>(std::exchange(unpaced, 0)) / kScrubFirstBytesASecond,
+                 static_cast<double>(3 * took) / kSecond));
+    return stopped_.wait_for(rest) == std::future_status::timeout;
+  });
+  if (!frozen_->status().ok()) {
+    digest_ = frozen_->status();
+  } else if (digest) {
+    digest_ = *digest;
+  }
+  frozen_.reset();
+}
+
+}  // namespace cairn::storage
