@@ -21,6 +21,9 @@ constexpr std::int32_t kConnectionWindow = 4 << 20;
 // frames, which saves both sides a packet, but no later than this.
 constexpr Micros kPongWithin = 10'000;
 constexpr std::size_t kMostPings = 1000;
+// grpc-java waits at least twice as long before it doubts a silent connection. More pings could stall
+// Go's client, which stops reading while 50 of its answers are queued behind a slow body.
+constexpr Micros kPingEvery = 5 * kSecond;
 
 nghttp2_nv FieldOf(std::string_view name, std::string_view value) {
   // The library only reads them, and puts its copy of the name in lower case.
@@ -109,10 +112,15 @@ class Http2 final : public Protocol {
     } else if (client_->is_surplus) {
       Drain();
     }
-    // A gRPC client closes a silent connection, and its ping may be queued behind a slow body.
+    // A gRPC client closes a silent connection, and its ping may be queued behind a slow body. Go's
+    // client takes any frame as a sign of life, but grpc-java ignores a WINDOW_UPDATE.
     if (const std::int32_t bytes = nghttp2_session_get_effective_recv_data_length(session_);
         bytes > 0) {
       (void)nghttp2_submit_window_update(session_, NGHTTP2_FLAG_NONE, 0, bytes);
+      if (now >= next_ping_) {
+        next_ping_ = now + kPingEvery;
+        (void)nghttp2_submit_ping(session_, NGHTTP2_FLAG_NONE, nullptr);
+      }
       client_->wake();
     }
     for (auto& [id, entry] : streams_) {
@@ -395,6 +403,7 @@ class Http2 final : public Protocol {
   std::vector<nghttp2_nv> fields_;                  // kept for its memory
   std::vector<std::array<std::uint8_t, 8>> pings_;  // without an answer
   Loop::Timer pong_timer_;
+  Micros next_ping_ = Loop::now() + kPingEvery;
   Progress progress_;
   Micros head_since_;  // the preface or a head has begun; 0: neither
   bool drains_ = false;

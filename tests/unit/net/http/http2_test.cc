@@ -280,5 +280,21 @@ TEST_F(Http2SlowBodyTest, TheServerAcknowledgesTheBytesOfASlowBodyOnce) {
   EXPECT_EQ(Sent(), "");
 }
 
+// grpc-java takes a PING as a sign of life, but no WINDOW_UPDATE.
+TEST_F(Http2SlowBodyTest, TheServerPingsEveryFiveSecondsWhileABodyArrives) {
+  const Micros began = Loop::now();
+  std::vector<int> pinged;
+  for (int second = 5; second < 25; ++second) {
+    if (second < 17) {
+      ReceiveBody(100);
+    }
+    protocol_->CheckTimes(began + second * kSecond);
+    if (Sent().find(kPing.substr(0, 9)) != std::string::npos) {
+      pinged.push_back(second);
+    }
+  }
+  EXPECT_EQ(pinged, (std::vector{5, 10, 15}));
+}
+
 }  // namespace
 }  // namespace cairn::net::http::testing
