@@ -1,11 +1,14 @@
 """A slow line is no dead one: a transfer that makes progress is neither cut nor repeated."""
 
+import concurrent.futures
+import json
 import random
 import signal
+import urllib.request
 
 from harness.case import ProcessTest, report_of
-from harness.cluster import wait_until
-from harness.etcd_port import EtcdPort
+from harness.cluster import PATIENCE, wait_until
+from harness.etcd_port import EtcdPort, b64
 from harness.ports import Ports
 from harness.slow_net import Proxy
 
@@ -141,9 +144,9 @@ class DistantClientLine(_Lines):
 
 
 class NarrowPeerLine(_Lines):
-    def form(self, *slow):
+    def form(self, *slow, **ports):
         """Node 1 leads. All that the `slow` nodes receive from their peers crosses the proxy."""
-        cluster = self.make_cluster(3)
+        cluster = self.make_cluster(3, **ports)
         proxies = []
         for node_id, node in cluster.nodes.items():
             targets = [cluster.peer_port(other) for other in slow if other != node_id]
@@ -178,6 +181,32 @@ class NarrowPeerLine(_Lines):
         proxy, file = self.client_line(cluster, {})
         self.ok(cluster, "put", "k", "-", "--node", "2", "--config", file, stdin=VALUE)
         self.assert_copies(proxy.carried(), 1)
+
+    def test_the_etcd_and_http_ports_wait_for_a_write_that_replicates_slowly(self):
+        cluster, _ = self.form(2, 3, etcd=True, http=True)
+        leader, follower = EtcdPort(cluster, 1), EtcdPort(cluster, 2)
+        large = {"key": b64("large"), "value": b64(VALUE.decode())}
+
+        def put_over_http():
+            url = f"http://127.0.0.1:{cluster.http_port(1)}/put?key=other"
+            with urllib.request.urlopen(url, VALUE, PATIENCE) as response:
+                return json.load(response)
+
+        # The three large writes take 15 s, and the small one waits behind some of them.
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            writes = [pool.submit(leader.call, "kv/put", large) for _ in range(2)]
+            writes.append(pool.submit(put_over_http))
+            wait_until("the first is applied", lambda: any(write.done() for write in writes))
+            small = follower.ctl("put", "small", "v")
+        self.assertEqual(small.returncode, 0, small.stderr)
+        self.assertEqual([write.result().get("error") for write in writes], [None] * 3)
+
+    def test_a_read_at_the_etcd_port_waits_until_its_node_has_caught_up(self):
+        cluster, _ = self.form(3, etcd=True)
+        for key in "ab":
+            self.ok(cluster, "put", key, "-", "--node", "1", stdin=VALUE)
+        found = EtcdPort(cluster, 3).call("kv/range", {"key": b64("b"), "keys_only": True})
+        self.assertEqual(found.get("count"), "1", found)
 
     def returns(self, keys, prune):
         cluster, carried = self.form(3)

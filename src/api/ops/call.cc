@@ -54,6 +54,10 @@ void Call::Take(api::ReplyBody reply) {
 
 void Call::Cancel() { GiveUp(); }
 
+void Call::ExtendTimeout(Micros now) {
+  until_ = std::max(until_, terms().Limit(now, terms().patience));
+}
+
 void Call::GiveUp() {
   if (ended()) {
     return;

@@ -14,6 +14,7 @@ class Call final : public Op {
   [[nodiscard]] Step Next(Micros now) override;
   void Take(api::ReplyBody reply) override;
   void Cancel() override;
+  void ExtendTimeout(Micros now) override;
 
   /// After the end. Every failure is an Answer, whose code is that of status(). A RangeCall that succeeds
   /// has a RangePart, or an Answer if it has a transaction.

@@ -53,6 +53,12 @@ void Compound::Cancel() {
   Fail(outcome);
 }
 
+void Compound::ExtendTimeout(Micros now) {
+  if (awaited_ != nullptr) {
+    awaited_->ExtendTimeout(now);
+  }
+}
+
 void Compound::Emit(std::vector<api::Entry> entries) {
   entries_ = std::move(entries);
   emits_ = true;

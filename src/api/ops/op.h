@@ -28,8 +28,9 @@ inline constexpr Micros kPause = 50'000;
 struct Terms {
   Micros deadline = kNever;  ///< The op ends then, as if it were cancelled.
   /// How long one call is sent again while the node is unavailable. With 0 it is sent once: that suits a
-  /// driver that tries several nodes itself, and passes the result of them all as one reply.
-  Micros patience = 5 * kSecond;
+  /// driver that tries several nodes itself, and passes the result of them all as one reply. The default is
+  /// etcd's timeout for a request.
+  Micros patience = 7 * kSecond;
   /// The same for a read at a past revision, for which a node may have to build an index first.
   Micros past_patience = 600 * kSecond;
 
@@ -59,6 +60,9 @@ class Op {
   virtual void Take(api::ReplyBody reply) = 0;
   /// Ends the op: it sends nothing more. Destroying it does the same.
   virtual void Cancel() = 0;
+  /// Starts Terms::patience anew for the present call, because the node is still working on it. The
+  /// deadline stays.
+  virtual void ExtendTimeout(Micros /*now*/) {}
 
   [[nodiscard]] bool ended() const { return ended_; }
   /// After the end. Unavailable: nothing was applied, and nothing will be. UnknownOutcome: something
@@ -92,6 +96,7 @@ class Compound : public Op {
   [[nodiscard]] Step Next(Micros now) final;
   void Take(api::ReplyBody reply) final;
   void Cancel() final;
+  void ExtendTimeout(Micros now) final;
 
   /// After kOutput, until the next Next. The consumer may move them away.
   [[nodiscard]] std::vector<api::Entry>& entries() { return entries_; }

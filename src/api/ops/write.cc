@@ -77,6 +77,7 @@ Step Write::Next(Micros now) {
 Step Write::Prepare(Micros now) {
   if (std::exchange(phase_, Phase::kPreparing) == Phase::kNew) {
     began_ = now;
+    until_ = terms().Limit(now, terms().patience);
     if (!is_fence_ && session_->NeedsFence(now)) {
       fence_ = std::make_unique<Write>(
           session_, Request{.op = cairn::Op::kTxn, .value = api::EncodeTransaction({})}, terms());
@@ -112,7 +113,7 @@ Step Write::Prepare(Micros now) {
   hello_.reset();
   if (!Number(now)) {
     const Micros look = now + std::clamp((now - began_) / 2, kShortestLook, kLongestLook);
-    return look < terms().Limit(began_, terms().patience)
+    return look < until_
                ? Step{.kind = Step::Kind::kWait, .until = look}
                : Refuse(Status::Unavailable("earlier writes of this client are still open"));
   }
@@ -167,6 +168,13 @@ void Write::Cancel() {
   answer_.code = sent_.Unsettled();
   answer_.slot = 0;  // No block has decided this outcome.
   Finish();
+}
+
+void Write::ExtendTimeout(Micros now) {
+  until_ = terms().Limit(now, terms().patience);
+  if (fence_) {
+    fence_->ExtendTimeout(now);
+  }
 }
 
 void Write::Finish() {

@@ -23,6 +23,7 @@ class Write final : public Op {
   /// Takes the reply to any transmission.
   void Take(api::ReplyBody reply) override;
   void Cancel() override;
+  void ExtendTimeout(Micros now) override;
 
   /// After the end; status() has its code and message.
   [[nodiscard]] api::Answer& answer() { return answer_; }

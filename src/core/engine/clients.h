@@ -49,6 +49,10 @@ struct InboundCall {
   bool needs_authors = true;
   /// The reply crosses no network as it is, so lists and events may come in parts of kLargePartBytes.
   bool takes_large_parts = false;
+  /// The caller can't ask another node, so a linearizable read waits for its read point until it is withdrawn.
+  bool awaits_catch_up = false;
+  /// For such a read that has waited: the slot that the node must apply first.
+  std::optional<Slot> read_point = std::nullopt;
   /// For a watch that has waited: the last revision of which its client has seen anything.
   std::optional<Revision> seen_by_client = std::nullopt;
 

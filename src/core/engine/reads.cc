@@ -23,6 +23,10 @@ bool IsOneKey(const api::RangeCall& range) { return range.to == api::KeyAfter(ra
 }  // namespace
 
 std::size_t Reads::Serve(InboundCall& call, NodeId leader, const TimeIsUp& time_is_up) {
+  if (const std::optional<Slot> slot = std::exchange(call.read_point, std::nullopt)) {
+    waiting_.push_back({std::move(call), *slot, env_->clock->Now() + kReadPointTimeout});
+    return kSmallReply;
+  }
   if (api::NeedsReadPoint(RangeOf(call), env_->machine->revision())) {
     new_[call.author()].push_back(std::move(call));
     return kSmallReply;
@@ -213,7 +217,11 @@ void Reads::Work(Micros now) {
       env_->clients->Defer(std::move(waiting.call));
       return true;
     }
-    if (now >= waiting.deadline) {
+    if (now >= waiting.deadline && waiting.call.awaits_catch_up) {
+      // The port drops the call if its client has gone. A new read point would be further ahead.
+      waiting.call.read_point = waiting.read_point;
+      env_->clients->Defer(std::move(waiting.call));
+    } else if (now >= waiting.deadline) {
       const char* const message =
           "this node has not yet caught up with the others: ask another one, or try again in a "
           "moment";

@@ -163,7 +163,8 @@ Bridge::Ticket Bridge::Send(const CallerPtr& caller, const api::CallBody& call, 
                       .caller = caller,
                       .awaits_apply = options_.awaits_apply,
                       .needs_authors = options_.needs_authors,
-                      .takes_large_parts = options_.takes_large_parts};
+                      .takes_large_parts = options_.takes_large_parts,
+                      .awaits_catch_up = true};
   if (side.free.empty()) {
     side.open.emplace_back();
     side.free.push_back(side.open.size() - 1);
@@ -318,6 +319,9 @@ void Bridge::SetCallers(Callers callers, bool /*plain_links*/) {
 
 void Bridge::SetFacts(const NodeFacts& facts) {
   const std::lock_guard lock(mutex_);
+  if (facts.revision != facts_.revision) {
+    changed_at_ = net::http::Loop::now();
+  }
   facts_ = facts;
 }
 

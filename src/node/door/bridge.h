@@ -71,6 +71,8 @@ class Bridge : public Door {
   [[nodiscard]] NodeFacts facts() const;
   /// How long ago the node's loop last came by.
   [[nodiscard]] Micros SinceLastTurn() const;
+  /// When the revision of the node's store last changed, on the clock of net::http::Loop::now.
+  [[nodiscard]] Micros changed_at() const { return changed_at_; }
 
   // For the thread of loop().
   /// The client that the request's certificate names. Otherwise Denied, with a sentence that the log gets,
@@ -184,6 +186,7 @@ class Bridge : public Door {
   std::atomic<bool> parks_ = false;
   std::atomic<std::uint64_t> unsent_ = 0;
   std::atomic<Micros> last_turn_;
+  std::atomic<Micros> changed_at_ = 0;
   std::atomic<bool> has_mail_ = false;
   mutable std::mutex mutex_;  // for the next six
   Mail mail_;

@@ -21,11 +21,18 @@ constexpr Micros kGraceAfterRoom = kSecond;
 constexpr Micros kLookAgain = 100'000;
 // The client of a write must learn its outcome if at all possible.
 constexpr Micros kRestsOfAWrite = 6;
+// A node refuses sooner what it can't serve, and a probe gives up sooner.
+constexpr Micros kSlowCall = api::kLoopHangs + kSecond / 2;
+// The largest write, of 2 MiB, replicates in this time at 64 KiB a second.
+constexpr Micros kSlowestWrite = 32 * kSecond;
 
 }  // namespace
 
-Task::Task(Runner* runner, CallerPtr caller)
-    : runner_(runner), caller_(std::move(caller)), place_(runner->tasks_.size()) {
+Task::Task(Runner* runner, CallerPtr caller, bool has_deadline)
+    : runner_(runner),
+      caller_(std::move(caller)),
+      has_deadline_(has_deadline),
+      place_(runner->tasks_.size()) {
   runner_->tasks_.push_back({this});
 }
 
@@ -43,6 +50,7 @@ void Task::Run(ops::Op* op, Then then) {
   Stop();
   op_ = op;
   then_ = std::move(then);
+  progress_at_ = waits_since_ = Loop::now();
   runner_->Ready(this);
 }
 
@@ -102,11 +110,21 @@ void Task::Receive(api::ReplyBody&& reply, std::size_t bytes) {
   }
 }
 
+bool Task::IsSlowButAlive(Micros now) const {
+  const Bridge& bridge = runner_->bridge();
+  return now >= waits_since_ + kSlowCall && bridge.SinceLastTurn() < api::kLoopHangs &&
+         bridge.facts().stalled_since == 0 &&
+         (has_deadline_ || now < std::max(progress_at_, bridge.changed_at()) + kSlowestWrite);
+}
+
 std::optional<Task::Event> Task::Step(Micros now) {
+  if (IsSlowButAlive(now)) {
+    op_->ExtendTimeout(now);
+  }
   const ops::Step step = op_->Next(now);
   if (step.kind == ops::Step::Kind::kOutput) {
     is_paced_ = true;
-    rests_since_ = now;
+    progress_at_ = rests_since_ = now;
     runner_->WakeAt(this, held_ == 0 ? ops::kNever : now + runner_->rest_);
     return told_ = Event::kOutput;
   }
@@ -119,6 +137,7 @@ std::optional<Task::Event> Task::Step(Micros now) {
     return told_ = Event::kEnd;
   }
   if (step.kind == ops::Step::Kind::kCall) {
+    waits_since_ = now;
     ticket_ = runner_->bridge_->Send(caller_, *step.call, is_paced_, this);
   }
   runner_->WakeAt(this, step.until);

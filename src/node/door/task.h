@@ -3,6 +3,9 @@
 // caller; the Runner keeps the time for all tasks of a bridge. Everything here belongs to the thread of the
 // bridge's loop. No function waits, and none runs a callback before it returns.
 //
+// A slow link between the nodes is no failure. While the node has a leader and is working on a call, the task
+// extends the op's timeout: up to the client's deadline, or without one for as long as the store changes.
+//
 //   ops::Scan scan_{query};            // declare the op before its task
 //   Task task_{runner, caller};
 //   task_.Run(&scan_, [this](Task::Event event) {
@@ -35,8 +38,8 @@ class Task final : private Bridge::Receiver {
   /// It may destroy the task and the op, or run another op.
   using Then = std::function<void(Event event)>;
 
-  /// The runner must outlive the task.
-  Task(Runner* runner, CallerPtr caller);
+  /// The runner must outlive the task. `has_deadline`: the owner ends the task at its client's deadline.
+  Task(Runner* runner, CallerPtr caller, bool has_deadline = false);
   /// Withdraws the open call, so that the op sends nothing more. It does not touch the op.
   ~Task() override;
   Task(const Task&) = delete;
@@ -67,6 +70,8 @@ class Task final : private Bridge::Receiver {
 
   void Receive(api::ReplyBody&& reply, std::size_t bytes) override;
   [[nodiscard]] std::optional<Event> Step(Micros now);
+  /// Whether the op has waited for long, and the node can still be expected to answer.
+  [[nodiscard]] bool IsSlowButAlive(Micros now) const;
   /// The time that the task gave to the runner has come. `excused`: calls have waited for room.
   void Wake(Micros now, bool excused);
   void Abort();
@@ -75,12 +80,15 @@ class Task final : private Bridge::Receiver {
 
   Runner* const runner_;
   const CallerPtr caller_;
+  const bool has_deadline_;
   ops::Op* op_ = nullptr;
   Then then_;
   std::optional<Bridge::Ticket> ticket_;
   std::size_t held_ = 0;       // bytes to release
   std::optional<Event> told_;  // and not yet resumed
   Micros rests_since_ = 0;
+  Micros progress_at_ = 0;              // when the op began or last had output
+  Micros waits_since_ = 0;              // when it began or last sent a call
   bool is_paced_ = false;               // it has had an output, so its consumer sets the pace
   std::size_t place_;                   // among the runner's tasks
   std::size_t ready_place_ = kNowhere;  // among those that are ready

@@ -28,10 +28,11 @@ class Channel {
   struct Context {
     std::shared_ptr<const api::Caller> caller = {};  ///< Null: the cluster has no keys.
     bool needs_leader = false;                       ///< The client has set `hasleader`.
-    bool is_gateway = false;                         ///< The transport is HTTP with JSON.
-    const void* connection = nullptr;                ///< As in net::http::Request.
-    std::size_t body_bytes = 0;                      ///< That the gateway holds during the call.
-    std::shared_ptr<void> share = nullptr;           ///< From OpenStreams, if the call is a stream.
+    bool has_deadline = false;         ///< The client has set `grpc-timeout`, which ends the call.
+    bool is_gateway = false;           ///< The transport is HTTP with JSON.
+    const void* connection = nullptr;  ///< As in net::http::Request.
+    std::size_t body_bytes = 0;        ///< That the gateway holds during the call.
+    std::shared_ptr<void> share = nullptr;  ///< From OpenStreams, if the call is a stream.
   };
   /// Runs in a later turn, once the client can take more. It never runs if the call ends first.
   using Room = std::function<void()>;

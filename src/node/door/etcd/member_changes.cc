@@ -19,7 +19,7 @@ using ChangeKind = api::ManageCall::Kind;
 /// Fills the response from the node's status after the change.
 using AfterChange = std::function<Refusal(const api::StatusReport& report)>;
 
-/// So long a call waits for its change, which may still be made afterwards.
+/// The timeout of a change, which may still be made afterwards. The task extends it while the node is working.
 constexpr Micros kChangePatience = 15 * kSecond;
 
 Refusal NoSuchMember() { return Refuse(GrpcCode::kNotFound, "member not found"); }
@@ -62,8 +62,9 @@ Refusal OrderChange(Job* job, const api::ManageCall& call, const AfterChange& th
                     Micros until = net::http::Loop::now() + kChangePatience) {
   // A node gets no answer to its own removal, so it looks at its status between the tries.
   const bool is_own = call.kind == ChangeKind::kRemove && call.node == job->port().facts.self;
-  auto* const sent = job->Make<ops::Call>(
-      call, ops::Terms{.deadline = until, .patience = is_own ? kSecond : kChangePatience});
+  auto* const sent =
+      job->Make<ops::Call>(call, is_own ? ops::Terms{.deadline = until, .patience = kSecond}
+                                        : ops::Terms{.patience = kChangePatience});
   return job->Run(nullptr, [=] {
     if (sent->status().ok()) {
       return job->Ask<api::StatusReport>(api::StatusCall{}, then);

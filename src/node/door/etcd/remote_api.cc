@@ -77,7 +77,7 @@ std::shared_ptr<Receiver> BeginRpc(Port* port, const std::shared_ptr<net::grpc::
   const std::string_view path = call->request().path;
   const std::string_view rpc = path.starts_with(kPackage) ? path.substr(kPackage.size()) : path;
   const Method* const method = FindRpc(rpc);
-  Channel::Context context;
+  Channel::Context context{.has_deadline = call->request().Header("grpc-timeout").has_value()};
   Refusal refusal =
       method == nullptr && rpc != "Watch/Watch"
           ? Refusal{GrpcCode::kUnimplemented, std::string(path) + " is not served by cairn" +

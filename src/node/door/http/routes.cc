@@ -33,8 +33,6 @@ namespace {
 using net::http::Reply;
 using text::Json;
 
-// For one page of keys, which may begin with very many deleted ones.
-constexpr Micros kPageTime = 30 * kSecond;
 constexpr Slot kBlocksAtOnce = 50;
 constexpr std::uint64_t kEntriesAtOnce = 100;
 constexpr char kMetricsText[] = "text/plain; version=0.0.4; charset=utf-8";
@@ -299,8 +297,7 @@ void ServeKeys(Errand& errand) {
   auto whole = std::make_unique<ops::Scan>(
       ops::Query{.from = std::max(from, prefix),
                  .to = api::EndOfPrefix(prefix),
-                 .shape = {.limit = kEntriesAtOnce, .finds_next = true}},
-      ops::Terms{.deadline = net::http::Loop::now() + kPageTime});
+                 .shape = {.limit = kEntriesAtOnce, .finds_next = true}});
   errand.Run(std::move(whole), Errand::kLarge, [&errand, page](ops::Scan& scan) {
     if (scan.entries().empty()) {
       if (Refuses(errand, {scan.status()})) {

@@ -105,7 +105,7 @@ TEST(Write, IsNotSentAgainIfTheNodeHasNoTimeToRefuseIt) {
       ASSERT_EQ(write.Next(node.now).kind, Kind::kCall);
     }
   }
-  EXPECT_EQ(refusals, 6);
+  EXPECT_EQ(refusals, 9);
   EXPECT_EQ(write.status().code(), Code::kUnavailable);
 }
 
@@ -117,6 +117,22 @@ TEST(Write, HasAnUnknownOutcomeWithoutAnAnswer) {
   EXPECT_EQ(wait.until, node.now + Terms().patience);
   EXPECT_EQ(write.Next(wait.until).kind, Kind::kEnd);
   EXPECT_EQ(write.status().code(), Code::kUnknownOutcome);
+}
+
+TEST(Write, WaitsLongerWhenItsTimeoutIsExtendedButKeepsItsDeadline) {
+  FakeNode node;
+  const Micros deadline = node.now + 2 * Terms().patience + kSecond;
+  Write write(&node.session, PutOf("v"), {.deadline = deadline});
+  Transmit(&node, &write);
+  for (const Micros until : {node.now + 2 * Terms().patience, deadline}) {
+    node.now += Terms().patience;
+    write.ExtendTimeout(node.now);
+    const Step wait = write.Next(node.now);
+    EXPECT_EQ(wait.kind, Kind::kWait) << "the write is not sent again";
+    EXPECT_EQ(wait.until, until);
+  }
+  write.ExtendTimeout(deadline);
+  EXPECT_EQ(write.Next(deadline).kind, Kind::kEnd);
 }
 
 TEST(Write, CancelledNeverOvertakesALaterOne) {

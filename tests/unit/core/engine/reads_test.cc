@@ -87,6 +87,24 @@ class EngineReadsTest : public ::testing::Test {
   Watches watches_{&host_.env, &replies_, &index_};
 };
 
+TEST_F(EngineReadsTest, AReadThatCannotGoElsewhereKeepsItsReadPointUntilTheNodeCatchesUp) {
+  Ask(1, {.from = "key"});
+  host_.Defer(
+      {.address = {.call_id = 2}, .body = api::RangeCall{.from = "key"}, .awaits_catch_up = true});
+  Turn();
+  reads_.RequestReadPoints([](const Author& /*author*/) { return replica::Token{7}; });
+  ASSERT_TRUE(reads_.TakeReadPoint({7, {Code::kOk, "", 1, ""}}));
+  for (int i = 0; i < 60; ++i) {
+    host_.now += kSecond;
+    Turn();
+  }
+  EXPECT_EQ(std::get<api::Answer>(host_.replies.at(1)).code, Code::kUnavailable);
+  ASSERT_FALSE(host_.replies.contains(2));
+  Put(1);
+  Turn();
+  EXPECT_EQ(Take(2).value().entries.size(), 1U);
+}
+
 TEST_F(EngineReadsTest, AWatchOfRecentChangesDoesNotWaitForTheIndex) {
   Put(100);
   Ask(1, {.from = "key", .stale = true, .view = api::View::kVersions});

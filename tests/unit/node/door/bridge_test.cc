@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <poll.h>
 
+#include <chrono>
 #include <future>
 #include <list>
 #include <memory>
@@ -254,6 +255,35 @@ TEST(BridgeTest, AnOpEndsAtItsDeadlineAndTheLateAnswerIsCounted) {
   Echo(&bridge, AwaitCall(&bridge));
   EXPECT_EQ(next.Value(), "b");
   EXPECT_EQ(bridge.unsent(), 1U);
+}
+
+TEST(BridgeTest, ASlowCallOutlastsItsTimeoutOnlyAtANodeThatHasALeader) {
+  constexpr ops::Terms kShort{.patience = 3'600'000};
+  Bridge led({});
+  Bridge leaderless({});
+  leaderless.SetFacts({.leaderless_since = 1, .stalled_since = 1});
+  Askers at_led(&led);
+  Askers at_leaderless(&leaderless);
+  auto& read = at_led.Run([&](Task&) { return std::make_unique<ops::Scan>(ops::Query{}, kShort); });
+  auto& write = at_led.Run([&](Task& task) {
+    task.session()->Learn(1);
+    return std::make_unique<ops::Write>(task.session(), Request{.key = "k"}, kShort);
+  });
+  auto refused = at_leaderless.Ask(api::Read{"a"}, nullptr, kShort).ended.get_future();
+  while (refused.wait_for(std::chrono::milliseconds(10)) != std::future_status::ready) {
+    led.Tend();
+    leaderless.Tend();
+  }
+  EXPECT_EQ(refused.get().code(), Code::kUnavailable);
+  bool has_ended = true;
+  at_led.Do([&] { has_ended = read.op->ended() || write.op->ended(); });
+  ASSERT_FALSE(has_ended);
+  const InboundCall range = AwaitCall(&led);
+  EXPECT_TRUE(range.awaits_catch_up);
+  Echo(&led, range);
+  Echo(&led, AwaitCall(&led));
+  read.output.get_future().get();
+  EXPECT_TRUE(write.End().ok());
 }
 
 TEST(BridgeTest, TheNodeNeverSeesAWriteThatWasCancelledBeforeItsTurn) {
