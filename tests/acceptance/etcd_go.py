@@ -1,6 +1,7 @@
 """etcd's own Go client works with three nodes where watches and connections are at their limits:
 progress across reconnects, a revision of 70 MB, unread watches beside a keep-alive, 10,000
-connections, and GOAWAY at SIGTERM. The node stays below 512 MiB. The scenarios are in etcd_go/.
+connections, GOAWAY at SIGTERM, and 10,000 leases at a follower that is 2 ms from the other nodes.
+The node stays below 512 MiB. The scenarios are in etcd_go/.
 
 packages: golang-go golang-etcd-server-dev
 """
@@ -18,7 +19,7 @@ sys.path.insert(0, str(HERE.parent))
 
 from harness.cluster import Cluster  # noqa: E402
 
-SCENARIOS = ("progress", "large", "unread", "connections", "goaway")
+SCENARIOS = ("progress", "large", "unread", "connections", "goaway", "leases")
 MOST_MEBIBYTES = 512
 GO_SETTINGS = {"GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "GOFLAGS": ""}
 
@@ -28,6 +29,10 @@ def passes(program, scenario):
     cluster = Cluster(3, etcd=True, prefix="cairn-etcd-go-")
     try:
         cluster.form()
+        if scenario == "leases":
+            cluster.lead(2)
+            for node in cluster.nodes:
+                assert cluster.cairn("fault", "delay", str(node), "2").code == 0
         pid = cluster[1].process.pid
         endpoints = [f"127.0.0.1:{cluster.etcd_port(node)}" for node in (1, 2, 3)]
         code = subprocess.run([program, scenario, str(pid), *endpoints], check=False).returncode

@@ -508,9 +508,9 @@ std::vector<std::string> GrpcSamples(std::uint64_t seed) {
 void EtcdMessages(std::string_view bytes) {
   etcdserverpb::TxnRequest message;
   (void)door::etcd::ReadMessage(bytes, &message);
-  for (const std::string_view document : door::etcd::SplitDocuments(bytes)) {
+  while (!bytes.empty()) {
     etcdserverpb::WatchRequest watch;
-    (void)door::etcd::FromJson(document, &watch);
+    (void)door::etcd::FromJson(door::etcd::TakeDocument(&bytes), &watch);
   }
 }
 std::vector<std::string> EtcdMessageSamples(std::uint64_t seed) {

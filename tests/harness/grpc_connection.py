@@ -1,6 +1,7 @@
-"""Unary gRPC calls on one HTTP/2 connection (RFC 9113), for tests that control how many calls are
+"""gRPC calls on one HTTP/2 connection (RFC 9113), for tests that control how many calls are
 open and when their responses are read."""
 
+import io
 import itertools
 import socket
 import struct
@@ -40,15 +41,15 @@ class GrpcConnection:
     def close(self):
         self._socket.close()
 
-    def send(self, method, request):
-        """Starts a call of etcd's KV service and returns its stream. All requests together must
-        fit into the server's window."""
+    def send(self, method, *requests, service="KV"):
+        """Starts a call of etcd's API and returns its stream. Its requests must fit into one frame,
+        and those of all calls together into the server's window."""
         fields = {b":method": b"POST", b":scheme": b"http", b":authority": b"localhost",
-                  b":path": b"/etcdserverpb.KV/" + method.encode(),
+                  b":path": f"/etcdserverpb.{service}/{method}".encode(),
                   b"content-type": b"application/grpc"}
         head = b"".join(b"\0%c%s%c%s" % (len(name), name, len(value), value)
                         for name, value in fields.items())
-        body = struct.pack(">BI", 0, len(request)) + request
+        body = b"".join(struct.pack(">BI", 0, len(request)) + request for request in requests)
         stream = next(self._streams)
         self._socket.sendall(_frame(_HEADERS, _END_HEADERS, stream, head)
                              + _frame(_DATA, _END_STREAM, stream, body))
@@ -57,6 +58,16 @@ class GrpcConnection:
     def responses(self, streams):
         """Reads until these streams, which must be all open ones, have ended. Returns their
         response messages. The message of a failed call is empty. Call it once for a connection."""
+        return [body[5:] for body in self._bodies(streams)]
+
+    def messages(self, stream):
+        """Like `responses`, for one call that has many responses."""
+        body, messages = io.BytesIO(self._bodies([stream])[0]), []
+        while prefix := body.read(5):
+            messages.append(body.read(int.from_bytes(prefix[1:], "big")))
+        return messages
+
+    def _bodies(self, streams):
         window = struct.pack(">HI", _INITIAL_WINDOW_SIZE, _LARGE_WINDOW)
         self._socket.sendall(_frame(_SETTINGS, 0, 0, window)
                              + _frame(_WINDOW_UPDATE, 0, 0, struct.pack(">I", _LARGE_WINDOW)))
@@ -73,4 +84,4 @@ class GrpcConnection:
                     bodies[stream] += payload
                 if kind in (_DATA, _HEADERS) and flags & _END_STREAM:
                     unfinished.remove(stream)
-        return [bytes(bodies[stream][5:]) for stream in streams]
+        return [bytes(bodies[stream]) for stream in streams]

@@ -1,4 +1,4 @@
-"""How streams at the etcd port end when their node stops or loses its leader."""
+"""How streams at the etcd port share rounds, and end when their node stops or loses its leader."""
 
 import os
 import signal
@@ -7,7 +7,10 @@ import subprocess
 
 from harness.case import ProcessTest
 from harness.cluster import PATIENCE
+from harness.etcd_port import EtcdPort
+from harness.grpc_connection import GrpcConnection, field
 from harness.tools import require
+from harness.watch import Watch
 
 SETTINGS, GOAWAY = 4, 7
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, SETTINGS, 0, 0, 0, 0, 0])
@@ -21,6 +24,28 @@ def frame_types(stream):
 
 
 class EtcdStreams(ProcessTest):
+    def test_the_keep_alives_of_a_stream_share_rounds_and_keep_their_order(self):
+        cluster = self.make_cluster(3, etcd=True)
+        watch = Watch(cluster)
+        cluster.form().lead(1)
+        for lease in (1, 2, 3):
+            EtcdPort(cluster, 1).call("lease/grant", {"ID": lease, "TTL": 600 + lease})
+        for node in cluster.nodes:
+            self.assertEqual(cluster.cairn("fault", "delay", str(node), "2").code, 0)
+        leases = [1, 2, 3] * 400
+        for node in (1, 2):
+            since = len(watch.events)
+            connection = GrpcConnection(cluster.etcd_port(node))
+            self.addCleanup(connection.close)
+            responses = connection.messages(connection.send(
+                "LeaseKeepAlive", *(field(1, lease) for lease in leases), service="Lease"))
+            for lease, response in zip(leases, responses, strict=True):
+                self.assertTrue(response.endswith(field(2, lease) + field(3, 600 + lease)))
+            cluster.put("the trace", "ends here")
+            watch.sees(since, {"event": "Probe"}, {"event": "Accept"})
+            probes = [event for event in watch.events[since:] if event["event"] == "Probe"]
+            self.assertLess(len(probes), len(leases) / 2)
+
     def test_sigterm_sends_goaway(self):
         cluster = self.make_cluster(1, etcd=True)
         cluster.form()

@@ -256,8 +256,11 @@ class Http1 final : public Protocol {
     if (output.head) {
       ProduceHead(*std::exchange(output.head, std::nullopt), out);
     }
-    if (const std::string_view piece = stream_->unsent().substr(0, enough); !piece.empty()) {
+    while (out->size() < enough && !stream_->unsent().empty()) {
+      std::string_view piece = stream_->unsent().substr(0, enough);
       if (chunked_) {
+        // Some clients of a stream of lines take each chunk for one line.
+        piece = piece.substr(0, piece.find_first_not_of('\n', piece.find('\n')));
         std::array<char, 16> size{};
         out->append(size.data(), std::to_chars(size.begin(), size.end(), piece.size(), 16).ptr);
         out->append(kLineEnd);

@@ -160,6 +160,38 @@ func unread() {
 	}
 }
 
+// leases: one client keeps 10,000 leases of 5 s alive for 15 s, and none of them expires.
+func leases() {
+	const count, granters = 10000, 100
+	keeper, granter := connect(endpoints[0]), connect(endpoints[1])
+	var responses, closed int32
+	var group sync.WaitGroup
+	for first := 0; first < granters; first++ {
+		group.Add(1)
+		go func() {
+			defer group.Done()
+			for i := 0; i < count/granters; i++ {
+				channel := must(keeper.KeepAlive(ctx, must(granter.Grant(ctx, 5)).ID))
+				go func() {
+					for range channel {
+						atomic.AddInt32(&responses, 1)
+					}
+					atomic.AddInt32(&closed, 1)
+				}()
+			}
+		}()
+	}
+	group.Wait()
+	time.Sleep(15 * time.Second)
+	expired := count - len(must(granter.Leases(ctx)).Leases)
+	abandoned := atomic.LoadInt32(&closed)
+	fmt.Printf("%d of %d leases expired; the client got %d responses and gave up on %d leases\n",
+		expired, count, atomic.LoadInt32(&responses), abandoned)
+	if expired > 0 || abandoned > 0 {
+		log.Fatal("leases that were kept alive have ended")
+	}
+}
+
 // connections: 10,000 connections are open at once, each with a watch, and all get an event.
 func connections() {
 	const count, dialers = 10000, 20
@@ -221,5 +253,5 @@ func main() {
 	defer cancel()
 	pid, endpoints = must(strconv.Atoi(os.Args[2])), os.Args[3:]
 	map[string]func(){"progress": progress, "large": large, "unread": unread,
-		"connections": connections, "goaway": goaway}[os.Args[1]]()
+		"connections": connections, "goaway": goaway, "leases": leases}[os.Args[1]]()
 }

@@ -5,7 +5,6 @@
 #include <memory>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "base/text/json.h"
 #include "node/door/etcd/admission.h"
@@ -21,8 +20,6 @@ namespace {
 
 using net::http::ExchangePtr;
 
-// Requests of a stream in one body: each costs a round to the leader.
-constexpr std::size_t kMostDocuments = 128;
 constexpr char kPlainText[] = "text/plain; charset=utf-8";
 
 /// The part of the path that names the procedure; empty: the path is none of the API.
@@ -78,10 +75,10 @@ void ServeProofs(Port* port, const ExchangePtr& exchange, const CallerPtr& calle
   ServeRoute(*std::make_shared<Errand>(exchange, caller, nullptr, port->runner, nullptr));
 }
 
-Refusal CheckWatch(const std::vector<std::string_view>& documents) {
+Refusal CheckWatch(std::string_view body) {
   etcdserverpb::WatchRequest request;
-  Refusal refusal = FromJson(documents.front(), &request);
-  return !refusal.ok() || (request.has_create_request() && documents.size() == 1)
+  Refusal refusal = FromJson(TakeDocument(&body), &request);
+  return !refusal.ok() || (request.has_create_request() && body.empty())
              ? refusal
              : Refuse(GrpcCode::kUnimplemented,
                       "over HTTP, cairn serves one watch a connection: send one create_request");
@@ -91,12 +88,10 @@ Refusal CheckWatch(const std::vector<std::string_view>& documents) {
 void CallByJson(Port* port, const ExchangePtr& exchange, const Method* method,
                 Channel::Context context) {
   const bool is_stream = method == nullptr || method->kind == Method::Kind::kStream;
-  std::vector<std::string_view> documents = SplitDocuments(exchange->request().body);
-  documents.resize(is_stream ? documents.size() : 1);
-  Refusal refusal = method == nullptr                   ? CheckWatch(documents)
-                    : documents.size() > kMostDocuments ? TooLarge()
-                                                        : Refusal();
-  context.body_bytes = exchange->request().body.size();
+  std::string_view body = exchange->request().body;
+  Refusal refusal = method == nullptr ? CheckWatch(body) : Refusal();
+  context.body_bytes = body.size();
+  context.has_deadline = exchange->request().Header("grpc-timeout").has_value();
   if (refusal.ok()) {
     refusal = AdmitStream(method, port, &context);
   }
@@ -111,7 +106,7 @@ void CallByJson(Port* port, const ExchangePtr& exchange, const Method* method,
   }
   channel->Serve(method != nullptr ? BeginCall(method, port, channel)
                                    : std::make_shared<WatchStream>(port, channel),
-                 documents);
+                 is_stream ? body : TakeDocument(&body));
 }
 
 }  // namespace

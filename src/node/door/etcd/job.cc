@@ -17,13 +17,11 @@ constexpr std::size_t kNeedsNoRoom = std::size_t{16} << 10;
 
 }  // namespace
 
-Job::Job(Port* port, Channel* channel, std::unique_ptr<Message> response,
-         std::function<void()> sent)
+Job::Job(Port* port, Channel* channel, std::unique_ptr<Message> response)
     : port_(port),
       channel_(channel),
-      sent_(std::move(sent)),
       outline_(std::move(response)),
-      task_(port->runner, channel->context().caller) {}
+      task_(port->runner, channel->context().caller, channel->context().has_deadline) {}
 
 Job::~Job() {
   Keep(0);
@@ -227,7 +225,7 @@ void Job::ContinueWithRoom() {
 void Job::Finish() {
   outline_.Send(channel_, true);
   Keep(0);
-  sent_();
+  channel_->End({});
 }
 
 void Job::Keep(std::size_t bytes) {

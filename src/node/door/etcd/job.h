@@ -34,9 +34,8 @@ class Job {
   /// Adds to the response. It must add the same in each run.
   using Translate = std::function<void(Stage stage, Outline* outline)>;
 
-  /// Port and channel must outlive the job. `sent` runs when the response is sent, and must not destroy the
-  /// job. A refusal ends the call instead.
-  Job(Port* port, Channel* channel, std::unique_ptr<Message> response, std::function<void()> sent);
+  /// Port and channel must outlive the job. The response or a refusal ends the call.
+  Job(Port* port, Channel* channel, std::unique_ptr<Message> response);
   ~Job();
   Job(const Job&) = delete;
   Job& operator=(const Job&) = delete;
@@ -119,7 +118,6 @@ class Job {
 
   Port* const port_;
   Channel* const channel_;
-  const std::function<void()> sent_;
   Outline outline_;
   std::uint64_t term_ = 0;
   std::unique_ptr<ops::Op> op_;

@@ -11,6 +11,8 @@ namespace cairn::door::etcd {
 namespace {
 
 constexpr Micros kLongestDeadline = kSecond * 3600 * 24 * 365;
+// A request of two bytes takes many more in a receiver's queue.
+constexpr std::size_t kRequestsOfABatch = 64;
 
 std::string StreamError(const Refusal& refusal) {
   return text::Dump({{"error",
@@ -41,9 +43,9 @@ JsonChannel::JsonChannel(Context context, net::http::Loop* loop, net::http::Exch
       is_stream_(is_stream),
       counted_(std::move(counts)) {}
 
-void JsonChannel::Serve(const std::shared_ptr<Receiver>& receiver,
-                        const std::vector<std::string_view>& requests) {
+void JsonChannel::Serve(const std::shared_ptr<Receiver>& receiver, std::string_view requests) {
   receiver_ = receiver;
+  requests_ = requests;
   exchange_->OnGone([self = shared_from_this()] {
     self->deadline_.Cancel();
     std::exchange(self->receiver_, nullptr)->Cancel();
@@ -54,13 +56,24 @@ void JsonChannel::Serve(const std::shared_ptr<Receiver>& receiver,
       End({GrpcCode::kDeadlineExceeded, "context deadline exceeded"});
     });
   }
-  for (const std::string_view request : requests) {
-    if (receiver_ != nullptr) {
-      receiver->Receive({.bytes = std::string(request)});
+  Deliver();
+}
+
+void JsonChannel::Deliver() {
+  std::shared_ptr<void> batch;
+  for (std::size_t left = kRequestsOfABatch; left > 0 && receiver_ != nullptr; --left) {
+    std::string request(TakeDocument(&requests_));
+    if (batch == nullptr && !requests_.empty()) {
+      batch = {this, [self = shared_from_this()](void* /*channel*/) {
+                 if (self->receiver_ != nullptr && !self->requests_.empty()) {
+                   self->loop_->Post([self] { self->Deliver(); });
+                 }
+               }};
     }
-  }
-  if (receiver_ != nullptr) {
-    receiver->ReceiveEnd();
+    receiver_->Receive({.bytes = std::move(request), .room = batch});
+    if (receiver_ != nullptr && requests_.empty()) {
+      return receiver_->ReceiveEnd();
+    }
   }
 }
 

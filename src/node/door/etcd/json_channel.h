@@ -4,7 +4,6 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "net/http/exchange.h"
 #include "net/http/loop.h"
@@ -23,9 +22,9 @@ class JsonChannel final : public Channel, public std::enable_shared_from_this<Js
   JsonChannel(Context context, net::http::Loop* loop, net::http::ExchangePtr exchange,
               bool is_stream, std::shared_ptr<MethodCounts> counts = nullptr);
 
-  /// Hands the requests to the receiver, and keeps it until the call is over.
-  void Serve(const std::shared_ptr<Receiver>& receiver,
-             const std::vector<std::string_view>& requests);
+  /// Hands the requests to the receiver, and keeps it until the call is over. `requests` are JSON documents
+  /// that follow each other, and must live as long as the exchange.
+  void Serve(const std::shared_ptr<Receiver>& receiver, std::string_view requests);
   /// Sends what is written so far, and before that the head of a reply of unknown length.
   void Flush(int status = 200);
 
@@ -38,11 +37,15 @@ class JsonChannel final : public Channel, public std::enable_shared_from_this<Js
   void End(const Refusal& status) override;
 
  private:
+  /// Hands a batch of requests to the receiver. The next batch follows when it has released them all.
+  void Deliver();
+
   net::http::Loop* const loop_;
   const net::http::ExchangePtr exchange_;
   const bool is_stream_;
   CountedCall counted_;
   std::shared_ptr<Receiver> receiver_;  // null: the call is over
+  std::string_view requests_;           // that the receiver does not have yet
   net::http::Loop::Timer deadline_;
   std::string text_;  // that is not sent yet
   JsonPieces pieces_{&text_};

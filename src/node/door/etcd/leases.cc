@@ -16,21 +16,6 @@ using etcdserverpb::LeaseTimeToLiveResponse;
 
 constexpr std::int64_t kMostSeconds = 9'000'000'000;
 
-/// Asks the leader for one lease, and fills the header. `found` runs if the lease exists.
-template <typename Found>
-Refusal AskLease(Job* job, std::int64_t id, bool renew, etcdserverpb::ResponseHeader* header,
-                 Found found) {
-  if (id == 0) {  // No lease has this number, which asks for all.
-    return job->HeadNow(header);
-  }
-  const api::LeaseCall call{static_cast<api::LeaseId>(id), renew};
-  return job->Ask<api::Answer>(call, [=](const api::Answer& answer) {
-    job->Head(answer.revision, header);
-    const std::vector<api::LeaseState> leases = api::DecodeLeases(answer.value);
-    return leases.empty() ? Refusal() : found(leases.front());
-  });
-}
-
 /// Responds with `head` and the keys of the lease.
 Refusal ListKeys(Job* job, api::LeaseId lease, const LeaseTimeToLiveResponse& head) {
   auto* const scan = job->Make<ops::Scan>(ops::Query{.shape = {.keys_only = true}, .lease = lease});
@@ -81,26 +66,25 @@ Refusal Serve(Job* job, const etcdserverpb::LeaseRevokeRequest& request,
                     response->mutable_header());
 }
 
-Refusal Serve(Job* job, const etcdserverpb::LeaseKeepAliveRequest& request,
-              etcdserverpb::LeaseKeepAliveResponse* response) {
-  response->set_id(request.id());
-  return AskLease(job, request.id(), true, response->mutable_header(),
-                  [response](const api::LeaseState& lease) {
-                    response->set_ttl(lease.seconds);
-                    return Refusal();
-                  });
-}
-
 Refusal Serve(Job* job, const etcdserverpb::LeaseTimeToLiveRequest& request,
               LeaseTimeToLiveResponse* response) {
   response->set_id(request.id());
   response->set_ttl(-1);
-  return AskLease(job, request.id(), false, response->mutable_header(),
-                  [job, response, keys = request.keys()](const api::LeaseState& lease) {
-                    response->set_ttl(static_cast<std::int64_t>(lease.left / kSecond));
-                    response->set_grantedttl(lease.seconds);
-                    return keys ? ListKeys(job, lease.id, *response) : Refusal();
-                  });
+  if (request.id() == 0) {  // No lease has the id 0, with which a LeaseCall would list all leases.
+    return job->HeadNow(response->mutable_header());
+  }
+  const api::LeaseCall call{static_cast<api::LeaseId>(request.id())};
+  return job->Ask<api::Answer>(
+      call, [job, response, keys = request.keys()](const api::Answer& answer) {
+        job->Head(answer.revision, response->mutable_header());
+        const std::vector<api::LeaseState> leases = api::DecodeLeases(answer.value);
+        if (leases.empty()) {
+          return Refusal();
+        }
+        response->set_ttl(static_cast<std::int64_t>(leases.front().left / kSecond));
+        response->set_grantedttl(leases.front().seconds);
+        return keys ? ListKeys(job, leases.front().id, *response) : Refusal();
+      });
 }
 
 Refusal Serve(Job* job, const etcdserverpb::LeaseLeasesRequest& /*request*/,

@@ -1,5 +1,5 @@
 #pragma once
-// Leases of etcd's API. Each function translates one message.
+// Leases of etcd's API, except keep-alives (keep_alives.h). Each function translates one message.
 
 #include "node/door/etcd/job.h"
 #include "node/door/etcd/refusal.h"
@@ -11,9 +11,6 @@ Refusal Serve(Job* job, const etcdserverpb::LeaseGrantRequest& request,
               etcdserverpb::LeaseGrantResponse* response);
 Refusal Serve(Job* job, const etcdserverpb::LeaseRevokeRequest& request,
               etcdserverpb::LeaseRevokeResponse* response);
-/// An unknown lease has a TTL of 0.
-Refusal Serve(Job* job, const etcdserverpb::LeaseKeepAliveRequest& request,
-              etcdserverpb::LeaseKeepAliveResponse* response);
 /// An unknown lease has a TTL of -1. A client with prefixes gets the keys within these.
 Refusal Serve(Job* job, const etcdserverpb::LeaseTimeToLiveRequest& request,
               etcdserverpb::LeaseTimeToLiveResponse* response);

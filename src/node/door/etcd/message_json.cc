@@ -107,19 +107,18 @@ Refusal FromJson(std::string_view json, google::protobuf::Message* message) {
              : Refusal();
 }
 
-std::vector<std::string_view> SplitDocuments(std::string_view body) {
-  constexpr std::string_view kSpace = " \t\r\n";
-  std::vector<std::string_view> documents;
-  for (;;) {
-    body.remove_prefix(std::min(body.find_first_not_of(kSpace), body.size()));
-    if (body.empty()) {
-      break;
-    }
-    const std::size_t end = std::min(EndOfDocument(body), body.size());
-    documents.push_back(body.substr(0, end));
-    body.remove_prefix(end);
+std::string_view TakeDocument(std::string_view* body) {
+  const auto skip_space = [body] {
+    body->remove_prefix(std::min(body->find_first_not_of(" \t\r\n"), body->size()));
+  };
+  skip_space();
+  if (body->empty()) {
+    return "{}";
   }
-  return documents.empty() ? std::vector<std::string_view>{"{}"} : documents;
+  const std::string_view document = body->substr(0, EndOfDocument(*body));
+  body->remove_prefix(document.size());
+  skip_space();
+  return document;
 }
 
 void JsonPieces::Begin(const FieldDescriptor* field) {

@@ -16,9 +16,9 @@ namespace cairn::door::etcd {
 [[nodiscard]] std::string ToJson(const google::protobuf::Message& message);
 /// Fields that the message does not have are ignored; all else that does not fit is refused.
 Refusal FromJson(std::string_view json, google::protobuf::Message* message);
-/// The JSON documents that follow each other in a body; an empty body has one, `{}`. What is no document
-/// is the last one.
-[[nodiscard]] std::vector<std::string_view> SplitDocuments(std::string_view body);
+/// Removes the first of the JSON documents that follow each other in a body, with the white space around it,
+/// and returns it. An empty body has one, `{}`. What is no document is the last one.
+[[nodiscard]] std::string_view TakeDocument(std::string_view* body);
 
 /// Writes one message that comes in pieces, as Channel (channel.h) describes them.
 class JsonPieces {

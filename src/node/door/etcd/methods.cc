@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <list>
 #include <optional>
 #include <span>
 #include <utility>
 
+#include "node/door/etcd/keep_alives.h"
 #include "node/door/etcd/keys.h"
 #include "node/door/etcd/leases.h"
 #include "node/door/etcd/locks.h"
@@ -46,8 +46,8 @@ std::span<const Method> Methods() {
       Row<TxnRequest, TxnResponse>("kv/txn", "KV/Txn"),
       Row<CompactionRequest, CompactionResponse>("kv/compaction", "KV/Compact"),
       Row<LeaseGrantRequest, LeaseGrantResponse>("lease/grant", "Lease/LeaseGrant"),
-      Row<LeaseKeepAliveRequest, LeaseKeepAliveResponse>("lease/keepalive", "Lease/LeaseKeepAlive",
-                                                         Method::Kind::kStream),
+      Method{"lease/keepalive", "Lease/LeaseKeepAlive", Method::Kind::kStream, nullptr, nullptr,
+             nullptr, &BeginKeepAlives},
       Row<LeaseRevokeRequest, LeaseRevokeResponse>("lease/revoke", "Lease/LeaseRevoke"),
       Row<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>("lease/timetolive",
                                                            "Lease/LeaseTimeToLive"),
@@ -110,62 +110,36 @@ class MethodCall final : public Receiver {
   MethodCall(const Method* method, Port* port, std::shared_ptr<Channel> channel)
       : method_(method), port_(port), channel_(std::move(channel)) {}
 
-  void Receive(Incoming request) override {
+  void Receive(Incoming incoming) override {
     if (job_) {
-      waiting_.push_back(std::move(request));
-    } else {
-      Begin(std::move(request));
+      return;  // The method takes one request.
     }
-  }
-  void ReceiveEnd() override {
-    has_ended_ = true;
-    if (!job_) {
-      Next();
-    }
-  }
-  void Cancel() override {
-    job_.reset();
-    room_.reset();
-    waiting_.clear();
-  }
-
- private:
-  [[nodiscard]] bool is_stream() const { return method_->kind == Method::Kind::kStream; }
-
-  void Begin(Incoming incoming) {
     room_ = std::move(incoming.room);
     std::unique_ptr<Message> response = method_->response();
     Message* const filled = response.get();
-    job_.emplace(port_, channel_.get(), std::move(response), [this] {
-      is_stream() ? channel_->AwaitRoom(0, [this] { Next(); }) : channel_->End({});
-    });
+    job_.emplace(port_, channel_.get(), std::move(response));
     const std::unique_ptr<Message> request = method_->request();
     const Refusal refusal = channel_->context().needs_leader && port_->IsLeaderless()
                                 ? NoLeaderRefusal()
                                 : channel_->Parse(incoming, request.get());
     job_->Proceed(refusal.ok() ? method_->serve(&*job_, request.get(), filled) : refusal);
   }
-
-  void Next() {
-    job_.reset();
-    room_.reset();
-    if (!waiting_.empty()) {
-      Incoming request = std::move(waiting_.front());
-      waiting_.pop_front();
-      Begin(std::move(request));
-    } else if (has_ended_) {
-      channel_->End(is_stream() ? Refusal()
-                                : Refuse(GrpcCode::kInvalidArgument, "there is no request"));
+  void ReceiveEnd() override {
+    if (!job_) {
+      channel_->End(Refuse(GrpcCode::kInvalidArgument, "there is no request"));
     }
   }
+  void Cancel() override {
+    job_.reset();
+    room_.reset();
+  }
 
+ private:
   const Method* const method_;
   Port* const port_;
   const std::shared_ptr<Channel> channel_;
-  std::list<Incoming> waiting_;  // Unlike a deque, an empty list allocates nothing.
-  std::shared_ptr<void> room_;   // of the request that is being served
+  std::shared_ptr<void> room_;  // of the request that is being served
   std::optional<Job> job_;
-  bool has_ended_ = false;
 };
 
 }  // namespace

@@ -17,7 +17,7 @@ struct Method {
   std::string_view rpc;
   enum class Kind : std::uint8_t {
     kUnary,
-    kStream,  ///< Takes many requests, and answers each.
+    kStream,  ///< Takes many requests, and answers each. It needs `begin`.
     kFeed,    ///< Takes one request, and has many responses (Job::Send).
     kOpen,    ///< Unary, and needs no credentials.
   } kind;
@@ -41,7 +41,7 @@ void AddMethodsTo(CallCounts* calls);
 /// Counts a call that can stay open for long towards its client's share, or refuses it. Null: a watch.
 [[nodiscard]] Refusal AdmitStream(const Method* method, Port* port, Channel::Context* context);
 
-/// Returns the receiver for a call of the method. It serves the requests one after the other.
+/// Returns the receiver for a call of the method.
 [[nodiscard]] std::shared_ptr<Receiver> BeginCall(const Method* method, Port* port,
                                                   std::shared_ptr<Channel> channel);
 

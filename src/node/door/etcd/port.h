@@ -11,6 +11,7 @@
 
 #include "base/common/members.h"
 #include "base/system/worker.h"
+#include "core/engine/budget.h"
 #include "node/door/etcd/call_counts.h"
 #include "node/door/etcd/open_streams.h"
 #include "node/door/etcd/places.h"
@@ -59,6 +60,8 @@ struct Port {
   Places sorts = Places(16);
   Waiters waiters = Waiters(0);               ///< The door gives them half of its connections.
   OpenStreams streams = OpenStreams(10'000);  ///< The door sets the number of its connections.
+  /// The keep-alives that the node is working on, beyond the first of each stream.
+  engine::Budget keep_alives = engine::Budget(4096);
   /// For snapshots. Each has a scratch file with all keys and values.
   Places snapshots = Places(2);
   system::Worker disk = system::Worker();  ///< For jobs that wait for the disk.

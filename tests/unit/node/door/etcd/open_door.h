@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -33,6 +34,11 @@ class OpenDoor {
     const auto held = loop_.Hold();
     intercept_ = std::move(intercept);
   }
+  /// A call stays open while the function returns true for it.
+  void Withhold(std::function<bool(const InboundCall&)> withholds) {
+    const auto held = loop_.Hold();
+    withholds_ = std::move(withholds);
+  }
   /// A write of another client.
   void Put(std::string key, std::string value) {
     const auto held = loop_.Hold();
@@ -48,6 +54,9 @@ class OpenDoor {
 
  private:
   std::optional<api::ReplyBody> Answer(const InboundCall& call) {
+    if (withholds_ && withholds_(call)) {
+      return std::nullopt;
+    }
     std::optional<api::ReplyBody> reply = intercept_ ? intercept_(call) : std::nullopt;
     if (reply) {
       return reply;
@@ -64,6 +73,7 @@ class OpenDoor {
   MemoryNode node_;
   Sequence sequence_ = 0;
   door::testing::NodeLoop::Answer intercept_;
+  std::function<bool(const InboundCall&)> withholds_;
   EtcdDoor door_{MemoryNode::FactsForTests(), {"127.0.0.1", port_}, [](const std::string& line) {
                    ADD_FAILURE() << line;
                  }};
