@@ -260,10 +260,16 @@ class Comparison {
 
   [[nodiscard]] Status Conclude() const {
     for (const NodeVerdict& node : verdict_.nodes) {
-      if (!node.problem.ok() && node.problem.code() != Code::kUnavailable) {
+      if (!node.problem.ok() && node.problem.code() != Code::kUnavailable &&
+          node.problem.code() != Code::kDenied) {
         return Status::Integrity(node.first_difference
                                      ? node.problem.message()
                                      : Name(node.node) + ": " + node.problem.message());
+      }
+    }
+    for (const NodeVerdict& node : verdict_.nodes) {
+      if (node.problem.code() == Code::kDenied) {
+        return Status::Denied(Name(node.node) + ": " + node.problem.message());
       }
     }
     if (was_pruned_) {
