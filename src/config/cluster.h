@@ -4,7 +4,7 @@
 //   [cluster]
 //   name = "cairn"          # part of the genesis block: another name is another cluster
 //   allow_faults = true     # failLink, fixLink, failProcess and `cairn fault` work
-//   insecure = false        # true: allow addresses other than loopback, without keys
+//   insecure = false        # true: without keys, allow other users and addresses other than loopback
 //   plain_links = false     # true: accept links without keys, too, while a cluster is given keys
 //   key = "cairn/…"         # what `cairn key` prints: proofs are checked against it, and a node with an
 //                           # empty directory joins that cluster and never forms one

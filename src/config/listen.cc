@@ -10,6 +10,14 @@ bool IsUnprotected(const NodeAddress& node, const std::string& host) {
   return !IsLoopback(host) && !(node.key && node.tls.any());
 }
 
+bool AcceptsPlainLinks(const Cluster& cluster) {
+  return !cluster.has_keys() || cluster.plain_links;
+}
+
+bool HttpChecksUsers(const Cluster& cluster, const std::string& listen) {
+  return !cluster.has_keys() && !cluster.insecure && (listen.empty() || IsLoopback(listen));
+}
+
 Status CheckListen(const Cluster& cluster, NodeId self, const std::string& listen) {
   if (listen.empty() || IsLoopback(listen)) {
     return Status::Ok();
@@ -22,7 +30,7 @@ Status CheckListen(const Cluster& cluster, NodeId self, const std::string& liste
         " is not an address; write an address of this machine, without brackets and port, or "
         "0.0.0.0 or :: for all of them");
   }
-  if ((!cluster.has_keys() || cluster.plain_links) && !cluster.insecure) {
+  if (AcceptsPlainLinks(cluster) && !cluster.insecure) {
     return Status::Usage(flag +
                          " is not a loopback address, and links without keys are accepted; run "
                          "`cairn keys init --config " +

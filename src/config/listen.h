@@ -15,6 +15,13 @@ namespace cairn::config {
 /// host beyond loopback hold for it, too. Empty is always allowed.
 [[nodiscard]] Status CheckListen(const Cluster& cluster, NodeId self, const std::string& listen);
 
+/// Whether the cluster accepts connections that have no key, at `client_port` and `peer_port`.
+[[nodiscard]] bool AcceptsPlainLinks(const Cluster& cluster);
+
+/// Whether an HTTP or etcd port at `listen` serves only the process's user and root. Empty means loopback.
+/// `cairn dev --listen` opens these ports to other machines on purpose.
+[[nodiscard]] bool HttpChecksUsers(const Cluster& cluster, const std::string& listen);
+
 /// The name or address at which node `self` opens its ports.
 [[nodiscard]] std::string ListenHost(const Cluster& cluster, NodeId self);
 

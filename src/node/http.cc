@@ -119,6 +119,7 @@ std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
   const auto warn = [](const std::string& line) { spdlog::warn(line); };
   const std::string listen =
       surroundings.dev_listen.empty() ? config::ListenHost(cluster, self) : surroundings.dev_listen;
+  const bool checks_users = config::HttpChecksUsers(cluster, listen);
   net::http::TlsSource tls;
   if (certificates->has_tls()) {
     tls = [certificates] { return certificates->identity(); };
@@ -133,11 +134,12 @@ std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
     facts.tls = tls;
     facts.listen = listen;
     facts.most_connections = limits.http;
+    facts.checks_users = checks_users;
     doors.push_back(std::make_unique<door::HttpDoor>(facts, warn));
   }
   if (address.etcd_port != 0) {
-    const door::EtcdDoor::Place place{listen, address.etcd_port, cluster.has_keys(), tls,
-                                      limits.etcd};
+    const door::EtcdDoor::Place place{listen, address.etcd_port, cluster.has_keys(),
+                                      tls,    limits.etcd,       checks_users};
     doors.push_back(std::make_unique<door::EtcdDoor>(
         EtcdFactsOf(cluster, self, directory, metrics, of_etcd), place, warn));
   }

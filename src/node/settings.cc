@@ -91,6 +91,7 @@ net::PeerNetworkOptions PeerOptions(const config::Cluster& cluster,
   }
   options.key = KeyOf(cluster);
   options.plain_links = cluster.plain_links;
+  options.checks_users = !cluster.insecure;
   options.allow_faults = cluster.allow_faults;
   options.warn = [](const std::string& line) { spdlog::warn(line); };
   return options;
@@ -106,7 +107,8 @@ door::ClientDoorOptions DoorOptions(const config::Cluster& cluster,
           .client_port = address.client_port,
           .warn = [](const std::string& line) { spdlog::warn(line); },
           .key = KeyOf(cluster),
-          .most_connections = ShareDescriptors(address, net::FileLimit()).client};
+          .most_connections = ShareDescriptors(address, net::FileLimit()).client,
+          .checks_users = !cluster.insecure};
 }
 
 Settings::Settings(config::Cluster cluster, const DurableState* memory, net::PeerNetwork* peers,
@@ -199,6 +201,10 @@ Status Settings::CheckChanges(const config::Cluster& cluster) const {
       cluster.has_keys() != cluster_.has_keys()) {
     return Status::Usage("the name, this node's address or the use of keys has changed in " +
                          cluster.path +
+                         ": restart this node to apply the change; nothing was reloaded");
+  }
+  if (cluster.insecure != cluster_.insecure && config::AcceptsPlainLinks(cluster)) {
+    return Status::Usage("`insecure` has changed in " + cluster.path +
                          ": restart this node to apply the change; nothing was reloaded");
   }
   const Members& members = replica_->members();

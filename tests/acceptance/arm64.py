@@ -11,6 +11,7 @@ packages: curl etcd-client openssl qemu-user
 """
 
 import argparse
+import os
 import subprocess
 import sys
 import tempfile
@@ -61,6 +62,7 @@ def emulation(binary):
 
 
 def check_nodes(binary):
+    os.environ["CAIRN_TEST_INSECURE"] = "1"  # Under qemu-user, a node can't identify local users.
     with tempfile.TemporaryDirectory() as folder:
         run_process_tests(PROCESS_TESTS, binary, folder, emulation(binary))
 

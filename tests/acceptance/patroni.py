@@ -179,7 +179,8 @@ class Writer(threading.Thread):
 
 class Patroni(unittest.TestCase):
     def setUp(self):
-        self.cairn = Cluster(3, etcd=True, prefix="cairn-patroni-")
+        # Patroni may run as another user than the nodes.
+        self.cairn = Cluster(3, etcd=True, prefix="cairn-patroni-", insecure=True)
         self.addCleanup(self.cairn.close)
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="cairn-postgres-"))
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)

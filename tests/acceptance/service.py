@@ -200,7 +200,18 @@ cairn keys reload >&2
 """
 
 NO_BACKUP_KEY = r"""install -D -m 644 /out/cluster.toml /etc/cairn/cluster.toml
+mkdir /etc/systemd/system/cairn-backup.service.d
+printf '[Service]\nUser=cairn\n' >/etc/systemd/system/cairn-backup.service.d/user.conf
+systemctl daemon-reload
 systemctl start cairn@1
+"""
+
+# All instances of the unit must run as one user, or they would refuse each other.
+TWO_WITHOUT_KEYS = r"""cairn init /etc/cairn --nodes 2 >&2
+systemctl start cairn@{1,2}
+cairn put key value
+echo "root: $(cairn get key)"
+setpriv --reuid=65534 --regid=65534 --clear-groups cairn get key || echo "another user: exit code $?"
 """
 
 BACKUPS = r"""cd /root
@@ -237,6 +248,9 @@ class Service(unittest.TestCase):
             "after many failures: value",
             "stopped: success",
         ])
+
+    def test_nodes_without_keys_serve_each_other_and_root(self):
+        self.check(TWO_WITHOUT_KEYS, ["root: value", "another user: exit code 7"])
 
     def test_systemd_runs_a_cluster_with_keys_and_certificates(self):
         self.check(WITH_KEYS, [

@@ -252,8 +252,9 @@ class Cluster:
     deletes all."""
 
     def __init__(self, size=5, name="cairn-test", allow_faults=True, http=False, etcd=False,
-                 prefix="cairn-test-", host="127.0.0.1"):
+                 prefix="cairn-test-", host="127.0.0.1", insecure=False):
         self.host = host
+        self.insecure = insecure or "CAIRN_TEST_INSECURE" in os.environ
         self.name = name
         self.allow_faults = allow_faults
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix=prefix))
@@ -301,6 +302,7 @@ class Cluster:
         name = changes.get("name", self.name)
         faults = str(changes.get("allow_faults", self.allow_faults)).lower()
         text = f'[cluster]\nname = "{name}"\nallow_faults = {faults}\n'
+        text += "insecure = true\n" if self.insecure else ""
         host = changes.get("host", self.host)
         return text + "".join(self._node_table(node_id, host) for node_id in self.nodes)
 

@@ -32,6 +32,7 @@ Result<config::Cluster> WriteTestClusterFile(const std::string& path, std::uint1
   file.path = path;
   file.name = "cairn";
   file.allow_faults = true;
+  file.insecure = true;  // The application may change its user, and the data is thrown away.
   config::NodeAddress& node = file.nodes.emplace_back(PlannedNode(kTestNode));
   const Status chosen = ChooseFreePorts(&node, ports);
   node.etcd_port = etcd_port != 0 ? etcd_port : node.etcd_port;

@@ -135,7 +135,7 @@ Status RewriteDevFile(const config::Cluster& file, const std::string& cluster_ke
     listed.all.push_back(config::MemberOf(node));
   }
   std::ranges::sort(listed.all, {}, &Member::id);
-  // The file has no secret, and other users may be clients.
+  // The file has no secret, and with keys or `insecure`, other users may be clients.
   return config::SaveText(file.path,
                           std::string(config::kDevMark) +
                               " It writes it again when nodes or ports change.\n" +

@@ -15,6 +15,7 @@
 
 #include "base/system/file.h"
 #include "cli/dev/dev_file.h"
+#include "config/listen.h"
 #include "core/chain/sha256.h"
 #include "node/door/http/page.h"
 #include "node/door/http/parameters.h"
@@ -146,7 +147,8 @@ DevPage::DevPage(const DevSite* site, FindOrder find,
                        .port = site->port,
                        .serve = [this](const net::http::ExchangePtr& exchange) { Serve(exchange); },
                        .refusal = door::UsageError,
-                       .warn = warn}) {}
+                       .warn = warn,
+                       .checks_users = config::HttpChecksUsers(site->cluster, site->listen)}) {}
 
 void DevPage::Serve(const net::http::ExchangePtr& exchange) {
   const net::http::Request& request = exchange->request();

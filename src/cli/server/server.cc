@@ -31,6 +31,7 @@
 #include "config/members_file.h"
 #include "config/own_key.h"
 #include "net/wire/endpoint.h"
+#include "net/wire/local_user.h"
 #include "net/wire/tcp.h"
 #include "node/checkpoints/archive.h"
 #include "node/connections.h"
@@ -257,6 +258,21 @@ Result<config::Cluster> ClusterToServe(const ServerCommand& command) {
   return placed;
 }
 
+/// Fails if the node would refuse even its own user, because the system can't identify local users.
+Status CheckUsersCanBeIdentified(const config::Cluster& cluster) {
+  const Status lookup = config::AcceptsPlainLinks(cluster) && !cluster.insecure
+                            ? net::CheckUserLookup()
+                            : Status::Ok();
+  if (lookup.ok()) {
+    return Status::Ok();
+  }
+  return Status::Other(fmt::format(
+      "without keys, a node serves only its own user and root, but this system does not report who "
+      "owns a connection ({0}). Run `cairn keys init --config {1}`, or write insecure = true in "
+      "[cluster] of that file if you trust all users of this machine",
+      lookup.message(), cluster.path));
+}
+
 /// Restarts a node that waits to join when its cluster file has changed in a way that matters for joining.
 class JoinFileWatch {
  public:
@@ -430,6 +446,9 @@ int RunServer(const ServerCommand& command) {
   const auto cluster = ClusterToServe(command);
   if (!cluster.ok()) {
     return Complain(cluster.status());
+  }
+  if (const Status known = CheckUsersCanBeIdentified(cluster.value()); !known.ok()) {
+    return Complain(known);
   }
   const bool was_wiped = std::getenv(kWipedVariable) != nullptr;
   ::unsetenv(kWipedVariable);

@@ -9,6 +9,7 @@
 
 #include "net/http/http1.h"
 #include "net/http/http2.h"
+#include "net/wire/local_user.h"
 
 namespace cairn::net::http {
 namespace {
@@ -40,6 +41,9 @@ Connection::Connection(Site* site, Shared* shared, int fd, const TlsIdentity& tl
       unread_(&client_.replies),
       read_waits_for_(POLLIN) {
   client_.is_surplus = is_surplus;
+  if (site->options.checks_users) {
+    client_.denial = CheckLocalUser(fd).message();
+  }
 }
 
 void Connection::Run(void (Connection::*step)()) {

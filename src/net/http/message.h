@@ -32,6 +32,9 @@ struct Request {
   int version = 11;                  ///< 10, 11 or 20.
   const void* connection = nullptr;  ///< The same for all open requests of one connection.
   std::shared_ptr<const Peer> peer = nullptr;  ///< Null: the client has shown no certificate.
+  /// Why the client's local user is refused (ServerOptions::checks_users); empty if it is not. The handler
+  /// decides which requests it serves all the same.
+  std::string denial = {};
 
   [[nodiscard]] std::optional<std::string> Parameter(const std::string& name) const {
     const auto found = parameters.find(name);

@@ -33,6 +33,8 @@ struct ServerOptions {
   std::string setting = "http_port";  ///< The name of the port in the cluster file.
   std::string service = "HTTP";       ///< What the port serves, for the log.
   bool waits_for_start = false;  ///< Connections wait in the kernel's queue until Start is called.
+  bool checks_users =
+      false;  ///< Calls CheckLocalUser for each connection, and sets Request::denial.
 
   std::size_t most_connections = 10'000;
   std::size_t most_streams = 20'000;  ///< Open exchanges; one HTTP/2 connection has a quarter.

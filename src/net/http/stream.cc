@@ -95,6 +95,7 @@ void Stream::TakeHead(bool last) {
   }
   head_.Finish();
   head_.request.peer = client_->peer;
+  head_.request.denial = client_->denial;
   input_.streamed = request().version == 20 && options.streams && options.streams(request());
   input_.awaited_since = Loop::now();
   if (!input_.streamed && head_.length > options.most_body_bytes) {

@@ -47,6 +47,7 @@ struct Client {
   Micros idle_since;                 ///< When the last of those ended.
   bool is_surplus = false;           ///< There are too many connections: its requests are refused.
   std::shared_ptr<const Peer> peer;  ///< As in Request.
+  std::string denial;                ///< As in Request.
 };
 
 /// When a client last read or sent a fair amount, so that a trickle counts as nothing.

@@ -19,7 +19,7 @@ constexpr int kDealerLinger = 100;
 
 Dealer::Dealer(SocketSet* sockets, std::string address)
     : socket_(sockets, zmq::socket_type::dealer,
-              ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_DISCONNECTED),
+              ZMQ_EVENT_CONNECTED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_DISCONNECTED),
       address_(std::move(address)) {}
 
 Result<std::unique_ptr<Dealer>> Dealer::Open(SocketSet* sockets, const std::string& address,
@@ -52,8 +52,11 @@ Result<std::unique_ptr<Dealer>> Dealer::Open(SocketSet* sockets, const std::stri
 
 void Dealer::Look() {
   while (const std::optional<ConnectionEvent> event = socket_.NextEvent()) {
-    const bool opened = event->kind == ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
-    if (state_ == State::kConnecting) {
+    if (event->kind == ZMQ_EVENT_CONNECTED) {
+      fd_ = static_cast<int>(event->value);
+    } else if (state_ == State::kConnecting) {
+      const bool opened =
+          event->kind == ZMQ_EVENT_HANDSHAKE_SUCCEEDED && (!accepts_ || accepts_(fd_));
       state_ = opened ? State::kOpen : State::kRefused;
     } else if (state_ == State::kOpen) {
       state_ = State::kEnded;

@@ -5,9 +5,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "base/common/status.h"
 #include "net/peers/credit.h"
@@ -23,6 +25,10 @@ class Dealer {
   static Result<std::unique_ptr<Dealer>> Open(SocketSet* sockets, const std::string& address,
                                               std::uint16_t port,
                                               const std::optional<DialKeys>& keys);
+
+  /// After the handshake, Look passes the connection's descriptor to `accepts`. If that returns false, the
+  /// state is kRefused.
+  void SetCheck(std::function<bool(int fd)> accepts) { accepts_ = std::move(accepts); }
 
   enum class State : std::uint8_t {
     kConnecting,
@@ -47,6 +53,8 @@ class Dealer {
 
   MonitoredSocket socket_;
   std::string address_;
+  std::function<bool(int)> accepts_;
+  int fd_ = -1;  // ZeroMQ owns it.
   State state_ = State::kConnecting;
   QueuedBytes queued_;
   Credit credit_;

@@ -7,6 +7,7 @@
 #include "base/common/limits.h"
 #include "base/system/log_context.h"
 #include "net/peers/multipart.h"
+#include "net/wire/local_user.h"
 
 namespace cairn::net {
 namespace {
@@ -230,6 +231,16 @@ void Outbox::Open(Way* way, Connection* connection) {
     return;
   }
   connection->dealer = std::move(dealer).value();
+  if (checks_users_ && !keys) {
+    connection->dealer->SetCheck([this, id = to.id](int fd) {
+      const Status user = CheckLocalUser(fd);
+      if (user.code() == Code::kDenied) {
+        const system::LogPeer peer{id};
+        limiter_->Warn("no link to node " + std::to_string(id) + ": " + user.message());
+      }
+      return user.ok();
+    });
+  }
 }
 
 void Outbox::Look() {

@@ -42,6 +42,9 @@ class Outbox {
   /// The keys of later connections. Nothing: they are not encrypted. `plain`: a peer may still be
   /// without keys, so it is dialled with and without them in turn.
   void SetKeys(std::optional<keys::LinkKeys> own, bool plain);
+  /// Later connections without keys must pass CheckLocalUser. Otherwise another user could listen at the
+  /// port of a stopped peer, and receive its blocks.
+  void CheckUsers() { checks_users_ = true; }
 
   /// From now on the peers have these ways, in this order. A way that stays keeps its connections.
   void Connect(const std::vector<PeerAddress>& ways);
@@ -149,6 +152,7 @@ class Outbox {
   WarnLimiter* limiter_;
   std::optional<keys::LinkKeys> keys_;
   bool plain_ = false;
+  bool checks_users_ = false;
   std::map<NodeId, Peer> peers_;
   Time tended_at_;
   Time read_all_at_;

@@ -138,6 +138,10 @@ Status PeerNetwork::Impl::Bind() {
   router = std::move(port).value();
   outbox.emplace(HeaderOf(options), sockets.get(), &membership, &links, &limiter);
   farewells.emplace(sockets.get());
+  if (options.checks_users) {
+    router->CheckUsers();
+    outbox->CheckUsers();
+  }
   return Follow();
 }
 

@@ -54,6 +54,8 @@ struct PeerNetworkOptions {
   /// This node's key; nothing if the links have none.
   std::optional<keys::LinkKeys> key = std::nullopt;
   bool plain_links = false;  ///< The port has no keys yet, and a peer's may have none.
+  /// Allows a link without keys only if its other end belongs to this process's user or to root.
+  bool checks_users = false;
   /// Whether this node obeys another node's failLink.
   bool allow_faults = true;
   /// Writes a line to the log; called at a bounded rate.

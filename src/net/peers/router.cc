@@ -8,6 +8,7 @@
 #include "net/peers/multipart.h"
 #include "net/wire/admission.h"
 #include "net/wire/curve.h"
+#include "net/wire/local_user.h"
 #include "net/wire/tcp.h"
 
 namespace cairn::net {
@@ -121,7 +122,7 @@ void Router::Tend(Handshakes handshakes) {
   // A connection is known before it is admitted, and so before its first frame.
   FollowConnections();
   if (handshakes != Handshakes::kKeepWaiting) {
-    handler_.Answer(handshakes == Handshakes::kRefuse);
+    handler_.Answer([&] { return handshakes == Handshakes::kRefuse || MayBeAnotherUser(); });
   }
   if (const Clock::time_point now = Clock::now(); now - weighed_at_ >= kWeighEvery) {
     weighed_at_ = now;
@@ -129,15 +130,37 @@ void Router::Tend(Handshakes handshakes) {
   }
 }
 
-void Router::FollowConnections() {
+// A handshake's request does not name its connection, and a frame's descriptor may belong to a later connection
+// by now. But ZeroMQ reports a connection before its handshake. So a handshake is safe if, after its
+// request has come, all events are read and no rejected connection is open. A refused peer tries again.
+bool Router::MayBeAnotherUser() {
+  if (!checks_users_ || secret_) {
+    return false;
+  }
+  socket_->ExpectEvents();
+  return !FollowConnections() || visitors_.has_rejected();
+}
+
+void Router::CheckUser(int fd) {
+  const Status user = checks_users_ && !secret_ ? CheckLocalUser(fd) : Status::Ok();
+  if (!user.ok()) {
+    visitors_.Reject(fd);
+  }
+  if (user.code() == Code::kDenied) {
+    dropped_("refused a connection to the peer port: " + user.message());
+  }
+}
+
+bool Router::FollowConnections() {
   for (int i = 0; i < kEventsATend && socket_; ++i) {
     const std::optional<ConnectionEvent> event = socket_->NextEvent();
     if (!event) {
-      return;
+      return true;
     }
     const auto fd = static_cast<int>(event->value);
     if (event->kind == ZMQ_EVENT_ACCEPTED) {
       visitors_.Accepted(fd);
+      CheckUser(fd);
     } else if (event->kind == ZMQ_EVENT_DISCONNECTED) {
       if (handshake_failed_ && secret_) {
         dropped_(DeniedText(visitors_.RemoteOf(fd), "peer port", std::nullopt));
@@ -146,6 +169,7 @@ void Router::FollowConnections() {
     }
     handshake_failed_ = event->kind == ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL;
   }
+  return false;
 }
 
 bool Router::MayReceive() const {

@@ -46,6 +46,9 @@ class Router {
   /// Requires: the own key is the same in all calls.
   Status SetKeys(const std::optional<Keys>& keys);
 
+  /// While the port has no keys, it admits only later connections that pass CheckLocalUser.
+  void CheckUsers() { checks_users_ = true; }
+
   /// Sets whether a peer runs an older release, which sends large frames in one part. Only then does the
   /// socket accept parts above kFramePartBytes. Tend applies a change, which closes all connections.
   void SetOlderPeers(bool any);
@@ -83,7 +86,10 @@ class Router {
   Router(SocketSet* sockets, int listening, std::uint16_t port,
          std::function<void(const std::string&)> dropped, ZapHandler::Denied denied);
   Status Listen();
-  void FollowConnections();
+  /// Returns false if more events may be waiting.
+  bool FollowConnections();
+  void CheckUser(int fd);
+  bool MayBeAnotherUser();
   [[nodiscard]] bool MustChangeLimit() const;
   void SkipParts();
   [[nodiscard]] int connection() const;
@@ -100,6 +106,7 @@ class Router {
   std::optional<MonitoredSocket> socket_;
   Visitors visitors_;
   Clock::time_point weighed_at_;
+  bool checks_users_ = false;
   bool has_older_peers_ = false;
   Clock::time_point older_peers_changed_at_;
   bool accepts_large_parts_ = false;

@@ -55,6 +55,7 @@ class PolledSocket {
 
  private:
   friend class SocketSet;
+  friend class MonitoredSocket;
 
   SocketSet* set_;
   zmq::socket_t socket_;
@@ -71,6 +72,8 @@ class MonitoredSocket : public PolledSocket {
 
   [[nodiscard]] bool MayHaveEvent() const { return events_.MayReceive(); }
   [[nodiscard]] std::optional<ConnectionEvent> NextEvent();
+  /// Makes NextEvent also find the events that have come since the set's last Look.
+  void ExpectEvents() { events_.signalled_ = true; }
 
  private:
   PolledSocket events_;

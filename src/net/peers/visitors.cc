@@ -54,6 +54,12 @@ void Visitors::Accepted(int fd) {
 void Visitors::Closed(int fd) {
   Uncount(fd);
   visitors_.erase(fd);
+  rejected_.erase(fd);
+}
+
+void Visitors::Reject(int fd) {
+  rejected_.insert(fd);
+  CutOff(fd);
 }
 
 void Visitors::Trust(int fd, std::string_view user, NodeId node) {

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -31,6 +32,9 @@ class Visitors {
 
   void Accepted(int fd);
   void Closed(int fd);
+  /// Cuts off an accepted connection, which counts for has_rejected() until it is reported as closed.
+  void Reject(int fd);
+  [[nodiscard]] bool has_rejected() const { return !rejected_.empty(); }
   /// The connection has brought a frame of a node. `user` names its key; empty: it has none.
   void Trust(int fd, std::string_view user, NodeId node);
   /// As PeerNetwork::SlowSenders.
@@ -65,6 +69,7 @@ class Visitors {
   std::uint16_t port_;
   std::size_t most_strangers_;
   std::map<int, Visitor> visitors_;
+  std::set<int> rejected_;
   Strangers strangers_;
   std::map<Strangers::Id, int> descriptors_;  // of the strangers
   Strangers::Id last_stranger_ = 0;

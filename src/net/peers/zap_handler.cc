@@ -36,7 +36,7 @@ NodeId ZapHandler::OwnerOf(std::string_view user) const {
   return owner == owners_.end() ? 0 : owner->second;
 }
 
-void ZapHandler::Answer(bool closed) {
+void ZapHandler::Answer(const std::function<bool()>& is_closed) {
   zmq::message_t frame;
   for (int i = 0; i < kRequestsALook && socket_.Receive(frame); ++i) {
     std::vector<std::string> request = {frame.to_string()};
@@ -45,7 +45,7 @@ void ZapHandler::Answer(bool closed) {
     }
     request.resize(kRequestKey + 1);
     const std::optional<std::string> user =
-        closed ? std::nullopt : Judge(request[kRequestAddress], request[kRequestKey]);
+        is_closed() ? std::nullopt : Judge(request[kRequestAddress], request[kRequestKey]);
     // Version, id, status, its text, User-Id, metadata.
     const std::array<std::string, 6> reply = {"1.0", request[kRequestId], user ? "200" : "400",
                                               "",    user.value_or(""),   ""};

@@ -32,8 +32,9 @@ class ZapHandler {
   /// The node whose key has this User-Id; 0 if the key is not admitted.
   [[nodiscard]] NodeId OwnerOf(std::string_view user) const;
   [[nodiscard]] bool MayReceive() const { return socket_.MayReceive(); }
-  /// Answers a bounded number of requests. `closed`: admits nobody, and reports no refusal.
-  void Answer(bool closed);
+  /// Answers a bounded number of requests. It calls `is_closed` after it has received each request. If that
+  /// returns true, it refuses the request and reports nothing.
+  void Answer(const std::function<bool()>& is_closed);
 
  private:
   /// The User-Id; nothing if the connection is refused.

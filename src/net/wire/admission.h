@@ -1,6 +1,6 @@
 #pragma once
-// Whom a port admits. Without keys in the cluster file there is no admission: then anybody may
-// connect, and nothing is encrypted.
+// Whom a port admits. Without keys in the cluster file there is no admission: then nothing is
+// encrypted, and local_user.h decides who is served.
 
 #include <optional>
 #include <set>

@@ -10,6 +10,7 @@
 #include <cstring>
 #include <utility>
 
+#include "net/wire/local_user.h"
 #include "net/wire/tcp.h"
 
 namespace cairn::net {
@@ -244,7 +245,8 @@ Listener::Next Listener::Receive() {
     }
     const bool was_open = connection.in.open();
     const ZmtpReader::Next next = connection.in.Take();
-    if (!was_open && connection.in.open()) {
+    // Another user's connection stays unauthenticated, so that it never displaces a client.
+    if (!was_open && connection.in.open() && (connection.in.key() || connection.local_user.ok())) {
       strangers_.Remove(connection.id, connection.remote);
     }
     switch (next) {
@@ -419,6 +421,9 @@ void Listener::Admit(int fd, std::string remote) {
       id, fd, std::move(remote), ZmtpReader(bounds_.max_frame_bytes, admission_), clock_);
   Connection& added = *connections_.emplace(id, std::move(connection)).first->second;
   strangers_.Add(id, added.remote);
+  if (checks_users_ && (admission_ == nullptr || admission_->plain)) {
+    added.local_user = CheckLocalUser(fd);
+  }
   SendNow(added, ZmtpGreeting(admission_ != nullptr));
 }
 

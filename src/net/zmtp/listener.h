@@ -65,6 +65,8 @@ class Listener {
 
   /// From now on admits only these; closes the connections of all others. Null: admits everybody.
   void SetAdmission(std::shared_ptr<const Admission> admission);
+  /// Looks up the local user of each later connection that may come without a key. See access().
+  void CheckUsers() { checks_users_ = true; }
 
   /// Closes a connection and drops what is queued for it. No effect if it is closed.
   void Close(Id id);
@@ -96,6 +98,8 @@ class Listener {
   [[nodiscard]] bool delimited() const { return current_->in.delimited(); }
   /// The key that the sender has proved; nothing if the connection is not encrypted.
   [[nodiscard]] const std::optional<keys::PublicKey>& key() const { return current_->in.key(); }
+  /// The result of CheckLocalUser if the sender has no key, and otherwise ok. The caller refuses the message.
+  [[nodiscard]] Status access() const { return key() ? Status::Ok() : current_->local_user; }
   /// The address that the message came from, for people: an IP address.
   [[nodiscard]] const std::string& remote() const { return current_->remote; }
 
@@ -132,6 +136,7 @@ class Listener {
     int fd;
     std::string remote;
     ZmtpReader in;
+    Status local_user;
     Time heard;  // when it connected, or last sent something
     Progress coming;
     Time confirmed{};       // when the incoming frame began, or its progress was last confirmed
@@ -172,6 +177,7 @@ class Listener {
   int socket_;
   int epoll_;
   bool accepting_ = true;
+  bool checks_users_ = false;
   std::unordered_map<Id, std::unique_ptr<Connection>> connections_;
   Id last_id_ = 0;
   Connection* current_ = nullptr;

@@ -1,6 +1,6 @@
 #pragma once
 // Whether a client may have what it asks for, and as whom its writes enter the chain. If the links
-// have no keys, everybody may do everything, and writes have no author.
+// have no keys, every client that the ports admit may do everything, and writes have no author.
 
 #include <cstdint>
 #include <functional>

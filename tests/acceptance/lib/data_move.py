@@ -43,7 +43,8 @@ class MovingCluster:
         self.large = {}
         self.proofs = []
         self.key = None
-        text = '[cluster]\nname = "moving"\n'
+        # Under qemu-user, a node can't identify local users.
+        text = '[cluster]\nname = "moving"\ninsecure = true\n'
         for node, client, peer in zip(self.ids, ports[::2], ports[1::2]):
             text += (f'[[node]]\nid = {node}\nhost = "127.0.0.1"\n'
                      f"client_port = {client}\npeer_port = {peer}\n")

@@ -25,5 +25,18 @@ TEST(ListenTest, TheRulesForHostsBeyondLoopbackHoldForTheAddressOfThePorts) {
   EXPECT_FALSE(allows("0.0.0.0"));
 }
 
+TEST(ListenTest, HttpChecksUsersOnlyOnLoopbackWithoutKeysAndWithoutInsecure) {
+  Cluster cluster;
+  cluster.nodes.emplace_back();
+  EXPECT_TRUE(HttpChecksUsers(cluster, ""));
+  EXPECT_TRUE(HttpChecksUsers(cluster, "127.0.0.2"));
+  EXPECT_FALSE(HttpChecksUsers(cluster, "0.0.0.0"));
+  cluster.insecure = true;
+  EXPECT_FALSE(HttpChecksUsers(cluster, ""));
+  cluster.insecure = false;
+  cluster.nodes.front().key.emplace();
+  EXPECT_FALSE(HttpChecksUsers(cluster, ""));
+}
+
 }  // namespace
 }  // namespace cairn::config

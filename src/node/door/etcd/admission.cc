@@ -8,6 +8,9 @@ namespace cairn::door::etcd {
 
 Refusal Admit(const Bridge& bridge, const net::http::Request& request, bool is_open,
               Channel::Context* context) {
+  if (!request.denial.empty() && !is_open) {
+    return Refuse(GrpcCode::kPermissionDenied, "permission denied: " + request.denial);
+  }
   if (bridge.has_keys()) {
     const std::string token(request.Header("token").value_or(request.token));
     if (token.empty() && request.peer != nullptr && !is_open) {

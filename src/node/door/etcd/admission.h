@@ -8,8 +8,8 @@
 
 namespace cairn::door::etcd {
 
-/// Fills the context from the headers of a request, or refuses the request. `is_open`: it needs no token
-/// or certificate. If a request has both, the token counts.
+/// Fills the context from the headers of a request, or refuses the request. `is_open`: any local user may send
+/// it, without a token or certificate. If a request has both, the token counts.
 Refusal Admit(const Bridge& bridge, const net::http::Request& request, bool is_open,
               Channel::Context* context);
 

@@ -48,6 +48,7 @@ EtcdDoor::EtcdDoor(const etcd::Facts& facts, const Place& place,
           .tls = place.tls,
           .setting = "etcd_port",
           .service = "etcd API",
+          .checks_users = place.checks_users,
           .most_connections = place.most_connections,
           .most_body_bytes = etcd::kMostRequestBytes + net::grpc::kPrefixBytes});
 }

@@ -21,6 +21,7 @@ class EtcdDoor final : public ServerDoor {
     bool has_keys = false;  ///< The cluster has keys.
     net::http::TlsSource tls = nullptr;
     std::size_t most_connections = 10'000;
+    bool checks_users = false;  ///< As in net::http::ServerOptions.
   };
   /// `warn` writes a line to the log.
   EtcdDoor(const etcd::Facts& facts, const Place& place,

@@ -62,6 +62,9 @@ bool IsForMachines(const net::http::Request& request) {
 }
 
 Status MayAsk(const net::http::Request& request, const HttpRealm& realm) {
+  if (!request.denial.empty() && (!IsForMachines(request) || request.method == "POST")) {
+    return Status::Denied(request.denial);
+  }
   const bool named = std::ranges::any_of(realm.sites, [&](const HttpAddress& site) {
     const std::vector<std::string> origins = OriginsOfSite(site);
     return site.port == realm.port &&

@@ -1,11 +1,11 @@
 #pragma once
 // Who asks over HTTP, and whether that one may ask: the one place where this is decided.
 //
-// Without keys in the cluster file, HTTP is served on loopback addresses only, and everybody on this
-// machine may ask. But a browser on this machine also runs the pages of strangers. So the name by
+// Without keys in the cluster file, HTTP is served on loopback addresses only, to the node's user and
+// root. But a browser on this machine also runs the pages of strangers. So the name by
 // which the server was called must be its own (a foreign name that was made to lead here, DNS
 // rebinding, is refused), and a page that asks must come from a node of this cluster. Health and metrics
-// answer to any name, because load balancers call a node as they like.
+// answer to any name and any user, because load balancers call a node as they like.
 //
 // With keys in the cluster file, a request needs the token of a client, too: its [[client]] table has the
 // hash. Without a token, the client's certificate counts (node/door/certified_name.h). Only what machines need
@@ -59,7 +59,8 @@ struct TokenRule {
 
 /// Whether the request is for /livez, /readyz or /metrics.
 [[nodiscard]] bool IsForMachines(const net::http::Request& request);
-/// Denied, with a sentence, if the request names a foreign host or comes from a foreign page.
+/// Denied, with a sentence, if the request names a foreign host, or comes from a foreign page or from a
+/// local user who is refused.
 [[nodiscard]] Status MayAsk(const net::http::Request& request, const HttpRealm& realm);
 /// Returns the whole reply to a request that is not to be served: 403 by MayAsk, 401 for its token, or 204
 /// for a browser's preflight. Otherwise sets `caller` to the owner of the token or certificate, if there is one.

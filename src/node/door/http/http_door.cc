@@ -30,6 +30,7 @@ HttpDoor::HttpDoor(HttpFacts facts, const std::function<void(const std::string&)
           .refusal = UsageError,
           .warn = warn,
           .tls = http_facts_.tls,
+          .checks_users = http_facts_.checks_users,
           .most_connections = http_facts_.most_connections});
 }
 

@@ -55,6 +55,7 @@ struct HttpFacts {
   std::vector<HttpAddress> table_sites = {};
   std::string listen = {};  ///< The address at which this node listens; empty: its host.
   std::size_t most_connections = 256;
+  bool checks_users = false;  ///< As in net::http::ServerOptions.
   /// Who wrote something, in words; empty: nobody knows. Any thread may call it, and the others.
   std::function<std::string(const Author&)> name_of = [](const Author&) { return std::string(); };
   /// The metrics in Prometheus' text format.

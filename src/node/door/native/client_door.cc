@@ -70,6 +70,9 @@ ClientDoor::ClientDoor(std::unique_ptr<net::Listener> port, ClientDoorOptions op
                   .peers = {}},
       limiter_(std::move(options.warn)),
       replies_({.cluster = membership_.cluster, .node = membership_.self}, port_.get(), &limiter_) {
+  if (options.checks_users) {
+    port_->CheckUsers();
+  }
   if (key_) {
     // Nobody is admitted before SetCallers.
     port_->SetAdmission(std::make_shared<const net::Admission>(
@@ -182,7 +185,10 @@ void ClientDoor::OpenFrame() {
   said_.old_client = opened->version == net::kOldClientVersion;
   said_.max_version = opened->speaks;
   may_be_astray_ = opened->cluster.formed && !membership_.cluster.formed;
-  Status allowed = net::ClientAllowed(opened.value(), membership_);
+  Status allowed = port_->access();
+  if (allowed.ok()) {
+    allowed = net::ClientAllowed(opened.value(), membership_);
+  }
   if (allowed.ok() && decoder_.left() == 0) {
     allowed = Status::Usage("it holds no call");
   }

@@ -32,6 +32,8 @@ struct ClientDoorOptions {
   /// This node's key; nothing if the links have none.
   std::optional<keys::LinkKeys> key = std::nullopt;
   std::size_t most_connections = 10'000;
+  /// Serves a client without a key only if it runs as the node's user or as root.
+  bool checks_users = false;
 };
 
 class ClientDoor final : public Door {

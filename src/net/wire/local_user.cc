@@ -1,0 +1,148 @@
+#include "net/wire/local_user.h"
+
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdint>
+#include <cstring>
+#include <fstream>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <system_error>
+
+#include "base/system/file.h"
+#include "net/wire/tcp.h"
+
+namespace cairn::net {
+namespace {
+
+// Linux gives the loopback interface this index in every network namespace. A lookup that names the
+// interface also finds the sockets that are bound to it.
+constexpr std::uint32_t kLoopbackInterface = 1;
+constexpr uid_t kDefaultOverflowUser = 65534;
+
+/// Returns the id that Linux reports for all users whom this process's user namespace does not map, or
+/// nothing if the namespace maps all users.
+std::optional<uid_t> ReadUnmappedUser() {
+  std::uint64_t inside = 0;
+  std::uint64_t outside = 0;
+  std::uint64_t count = 0;
+  std::ifstream("/proc/self/uid_map") >> inside >> outside >> count;
+  if (count == UINT32_MAX) {
+    return std::nullopt;
+  }
+  uid_t user = 0;
+  return std::ifstream("/proc/sys/kernel/overflowuid") >> user ? user : kDefaultOverflowUser;
+}
+
+void CopyIpAddress(const sockaddr_storage& address, std::uint32_t* to) {
+  if (address.ss_family == AF_INET6) {
+    std::memcpy(to, &reinterpret_cast<const sockaddr_in6&>(address).sin6_addr, sizeof(in6_addr));
+  } else {
+    *to = reinterpret_cast<const sockaddr_in&>(address).sin_addr.s_addr;
+  }
+}
+
+Status SockDiagFailure(int error) {
+  return Status::Other(error == ENOENT ? "sock_diag finds no such socket on this machine"
+                                       : "sock_diag: " + std::generic_category().message(error));
+}
+
+/// Returns the owner of the socket at `source` that is connected to `target`, or that listens if `target` is
+/// all zeros. Returns kUnavailable if that socket is closed. Linux itself resolves IPv4-mapped addresses.
+Result<uid_t> OwnerOfSocket(const sockaddr_storage& source, const sockaddr_storage& target) {
+  // One socket serves the whole process, so that a lookup also works when descriptors are short.
+  static const int netlink = ::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+  static const int open_error = errno;
+  static const std::optional<uid_t> unmapped = ReadUnmappedUser();
+  static std::mutex mutex;
+  if (netlink < 0) {
+    return SockDiagFailure(open_error);
+  }
+  struct {
+    nlmsghdr header;
+    inet_diag_req_v2 body;
+  } request{};
+  request.header.nlmsg_len = sizeof request;
+  request.header.nlmsg_type = SOCK_DIAG_BY_FAMILY;
+  request.header.nlmsg_flags = NLM_F_REQUEST;
+  request.body.sdiag_family = static_cast<std::uint8_t>(source.ss_family);
+  request.body.sdiag_protocol = IPPROTO_TCP;
+  inet_diag_sockid& id = request.body.id;
+  id.idiag_sport = htons(PortOf(source));
+  id.idiag_dport = htons(PortOf(target));
+  CopyIpAddress(source, id.idiag_src);
+  CopyIpAddress(target, id.idiag_dst);
+  id.idiag_if = kLoopbackInterface;
+  id.idiag_cookie[0] = id.idiag_cookie[1] = INET_DIAG_NOCOOKIE;
+
+  struct {
+    nlmsghdr header;
+    union {
+      inet_diag_msg found;
+      nlmsgerr failure;
+    };
+  } reply{};
+  const std::lock_guard lock(mutex);
+  // Linux queues its only reply before `send` returns. `recv` drops the attributes that follow the message.
+  if (::send(netlink, &request, sizeof request, 0) < 0 ||
+      ::recv(netlink, &reply, sizeof reply, MSG_DONTWAIT) < 0) {
+    return SockDiagFailure(errno);
+  }
+  if (reply.header.nlmsg_type != SOCK_DIAG_BY_FAMILY) {
+    return SockDiagFailure(-reply.failure.error);
+  }
+  // A socket that no process holds has no inode, and may appear as root's. If the socket is gone, Linux
+  // returns any listener at its address instead.
+  if (reply.found.idiag_inode == 0 || reply.found.id.idiag_dport != id.idiag_dport) {
+    return Status::Unavailable("the other side has closed the connection");
+  }
+  if (reply.found.idiag_uid == unmapped) {
+    return Status::Other("the owner has no id in the node's user namespace");
+  }
+  return reply.found.idiag_uid;
+}
+
+}  // namespace
+
+Status CheckLocalUser(int fd) {
+  sockaddr_storage own{};
+  sockaddr_storage other{};
+  socklen_t own_size = sizeof own;
+  socklen_t other_size = sizeof other;
+  if (::getsockname(fd, reinterpret_cast<sockaddr*>(&own), &own_size) != 0 ||
+      ::getpeername(fd, reinterpret_cast<sockaddr*>(&other), &other_size) != 0) {
+    return Status::Unavailable("the connection is closed");
+  }
+  const Result<uid_t> owner = OwnerOfSocket(other, own);
+  if (owner.ok() ? owner.value() == 0 || owner.value() == ::geteuid()
+                 : owner.status().code() == Code::kUnavailable) {
+    return owner.status();
+  }
+  return Status::Denied(
+      "without keys, this cluster serves only " +
+      (::geteuid() == 0 ? "root" : "user " + std::to_string(::geteuid()) + " and root") + ", and " +
+      (owner.ok() ? "this connection belongs to user " + std::to_string(owner.value())
+                  : "the owner of this connection is unknown (" + owner.status().message() + ")") +
+      ". To admit other users, add keys with `cairn keys init`, or write insecure = true in "
+      "[cluster] and restart the nodes");
+}
+
+Status CheckUserLookup() {
+  const Result<int> listening = ListenAt("127.0.0.1", 0, "");
+  const system::FileDescriptor probe(listening.ok() ? listening.value() : -1);
+  sockaddr_storage address{};
+  socklen_t size = sizeof address;
+  if (::getsockname(probe.get(), reinterpret_cast<sockaddr*>(&address), &size) != 0) {
+    return Status::Ok();  // If the node's ports fail too, their errors are more helpful.
+  }
+  return OwnerOfSocket(address, {}).status();
+}
+
+}  // namespace cairn::net
