@@ -42,6 +42,15 @@ groups:
           action: "/readyz?verbose of the node says what is missing."
           runbook_url: file:///usr/share/doc/cairn/docs/operate/troubleshooting.md#a-node-is-down-or-not-ready
 
+      - alert: CairnLinkStuck
+        expr: cairn_peer_stuck == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Blocks do not arrive on the link between {{ $labels.instance }} and node {{ $labels.peer }}, although heartbeats do."
+          action: Check the MTU and the firewalls between the two nodes. They recover by themselves afterwards.
+          runbook_url: file:///usr/share/doc/cairn/docs/operate/troubleshooting.md#blocks-do-not-arrive
+
       - alert: CairnChangeStaysOpen
         expr: cairn_member_change_open == 1
         for: 10m

@@ -22,7 +22,7 @@ promtool_package=promtool
 if grep -qs '^12\.' /etc/debian_version; then promtool_package=prometheus; fi
 # Also needed by the unit tests and the process tests.
 test_packages=(git make patch procps xz-utils openssl strace tmux etcd-client curl python3-pytest
-  "$promtool_package" systemd zsh man-db libfaketime python3-cryptography nodejs)
+  "$promtool_package" systemd zsh man-db libfaketime python3-cryptography nodejs iproute2)
 # Needed by the linters. clang-format and clang-tidy are named with their version, the same on
 # Debian 12 and 13, because each version reports different things.
 lint_packages=(clang-format-19 flake8 shellcheck eslint mypy clang-tidy-22 git)

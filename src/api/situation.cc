@@ -89,6 +89,28 @@ std::string Describe(const FullDisks& full) {
          "are refused until space is freed; `cairn get --stale` reads what a node has";
 }
 
+std::set<NodeId> StuckLinks::Peers() const {
+  std::set<NodeId> peers(senders.begin(), senders.end());
+  peers.insert(receivers.begin(), receivers.end());
+  return peers;
+}
+
+std::string Describe(const StuckLinks& links) {
+  std::string text;
+  const auto add = [&text](const std::vector<NodeId>& from, const std::vector<NodeId>& to) {
+    if (!from.empty() && !to.empty()) {
+      text += (text.empty() ? "blocks from " : ", and blocks from ") + Names(from) +
+              " do not arrive at " + Names(to);
+    }
+  };
+  add({links.node}, links.receivers);
+  add(links.senders, {links.node});
+  return text.empty() ? text
+                      : text +
+                            ", although heartbeats do: check the MTU and the firewalls between "
+                            "these nodes";
+}
+
 std::string Describe(const Situation& situation) {
   using Kind = Situation::Kind;
   const std::string node = "node " + std::to_string(situation.node);
@@ -150,6 +172,8 @@ std::string Describe(const Situation& situation) {
       return node + " lost contact with the leader";
     case Kind::kHung:
       return node + " waits for RocksDB to write a table file: check its disk";
+    case Kind::kStuckLinks:
+      return Describe(situation.stuck);
     case Kind::kNoLeader:
       return "no leader at the moment: " + node + " hears none, and an election needs a majority" +
              AndFull(situation);
@@ -169,6 +193,8 @@ NodeId PeerOf(const Situation& situation) {
     nodes.insert(OnlyNode(situation.missing));
   } else if (kind == Kind::kMajorityForgot) {
     nodes.insert(OnlyNode(situation.forgetful));
+  } else if (kind == Kind::kStuckLinks) {
+    nodes = situation.stuck.Peers();
   }
   if (kind == Kind::kLed || kind == Kind::kForming || kind == Kind::kNoLeader ||
       kind == Kind::kEmpty || kind == Kind::kReplaced) {

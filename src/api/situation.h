@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +23,17 @@ struct FullDisks {
   };
   std::vector<NodeId> nodes;  ///< Ascending; empty: none is full.
   Effect effect = Effect::kNoWrites;
+};
+
+/// The links of a node that carry heartbeats but no blocks (core/replica/stuck_links.h).
+struct StuckLinks {
+  NodeId node = 0;
+  std::vector<NodeId> senders = {};    ///< Their blocks do not arrive at the node.
+  std::vector<NodeId> receivers = {};  ///< The node's blocks do not arrive at these.
+
+  /// The nodes at the other ends.
+  [[nodiscard]] std::set<NodeId> Peers() const;
+  friend bool operator==(const StuckLinks&, const StuckLinks&) = default;
 };
 
 struct Situation {
@@ -43,6 +55,7 @@ struct Situation {
     kNoBallotLeft,      ///< It promised the last ballot that there can be.
     kLeaderOutOfReach,  ///< Its neighbours hear a leader.
     kHung,              ///< Its disk does not finish a table file (core/replica/backpressure.h).
+    kStuckLinks,        ///< Its blocks reach no quorum, or the leader's blocks do not reach it.
     kNoLeader,
     kLed,  ///< By `other`, which may be the node itself.
   };
@@ -57,6 +70,7 @@ struct Situation {
   ClusterVersion speaks = 0;      ///< kTooOld: the greatest version that its program runs,
   ClusterVersion needed = 0;      ///< and the one that it has met.
   Slot removed = 0;
+  StuckLinks stuck = {};
 };
 
 /// A cluster that serves and can't prove (core/replica/proofs/heads.h): its members, by what
@@ -74,6 +88,8 @@ inline constexpr std::string_view kNoProofs = "NO PROOFS: ";
 
 [[nodiscard]] std::string Describe(const LostProofs& lost);
 [[nodiscard]] std::string Describe(const FullDisks& full);
+/// Returns an empty string if no link is stuck.
+[[nodiscard]] std::string Describe(const StuckLinks& links);
 [[nodiscard]] std::string Describe(const Situation& situation);
 /// Returns the other node that the situation is about, or 0 if there is none or several.
 [[nodiscard]] NodeId PeerOf(const Situation& situation);

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/situation.h"
 #include "base/common/ballot.h"
 #include "base/common/members.h"
 #include "base/common/retention.h"
@@ -68,6 +69,7 @@ struct ReplicaStatus {
   std::vector<NodeId> out_of_space = {};
   /// The other node that `words` is about, or 0. Only the node's own log gets this field.
   NodeId situation_peer = 0;
+  StuckLinks stuck = {};  ///< Only the node itself has this field. Its clients get a note.
 };
 
 /// What a node last heard of a peer that it is connected with.

@@ -65,6 +65,7 @@ void Driver::SetEra(const Hash& era) {
 void Driver::BeforeApply() {
   for (const NodeId peer : peers_->peers()) {
     replica_->SetAnswerRoom(peer, peers_->AnswerRoom(peer));
+    replica_->SetBlocksInTransit(peer, peers_->HasBlocksInTransit(peer));
   }
   apply_began_ = system::MonotonicNow();
 }

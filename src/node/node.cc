@@ -516,6 +516,9 @@ void Node::AddNotes(api::StatusReport* report) const {
   for (const NodeId node : one_way_.nodes()) {
     notes.push_back(WordsOfOneWay(node));
   }
+  if (std::string stuck = api::Describe(report->replica.stuck); !stuck.empty()) {
+    notes.push_back(std::move(stuck));
+  }
   door_->ListOutages(&notes);
   for (std::string& note : certificates_->Notes()) {
     notes.push_back(std::move(note));

@@ -260,6 +260,7 @@ class Cluster:
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix=prefix))
         self.keep = False  # the directory, when all is over: evidence
         self.wrap_of = lambda node: ()  # for Node.start
+        self.client_wrap = ()  # the same for commands
         self.server_words = ()  # further options of `cairn server`
         self.config = self.directory / "cluster.toml"
         self.nodes = {node_id: Node(self, node_id) for node_id in range(1, size + 1)}
@@ -501,13 +502,13 @@ class Cluster:
         """Runs a command against this cluster. A test that expects the command to time out must
         pass a short --timeout."""
         environment = clean_environment(CAIRN_CONFIG=self.config, CAIRN_TIMEOUT=COMMAND_TIMEOUT)
-        return run_cairn(*words, environment=environment, **options)
+        return run_cairn(*words, environment=environment, **{"wrap": self.client_wrap, **options})
 
     def start_client(self, *words, stdout=subprocess.DEVNULL, stdin=subprocess.DEVNULL):
         """Starts a verb and does not wait for it."""
         return self.adopt(
             subprocess.Popen(
-                [PROGRAM, *words],
+                [*self.client_wrap, PROGRAM, *words],
                 stdin=stdin,
                 stdout=stdout,
                 stderr=subprocess.DEVNULL,

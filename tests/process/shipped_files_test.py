@@ -23,6 +23,7 @@ FAULTS = {
     "CairnNodeDown": {"up": "0"},
     "CairnNodeHangs": {"cairn_loop_stalled_seconds": "6"},
     "CairnNodeNotReady": {"cairn_ready": "0"},
+    "CairnLinkStuck": {'cairn_peer_stuck{peer="2"}': "1"},
     "CairnChangeStaysOpen": {"cairn_member_change_open": "1"},
     "CairnNodeDoesNotJoin": {'cairn_members{role="joining"}': "1"},
     "CairnRemovedNodeRuns": {"cairn_is_removed": "1", "cairn_ready": "0",

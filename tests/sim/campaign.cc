@@ -117,6 +117,35 @@ std::optional<std::string> HealAndSettle(World& world, Doors& doors, const Clien
   return prunes ? FinishPruning(&world, world.random().Chance(0.3)) : std::nullopt;
 }
 
+/// R8: the others replace a leader whose blocks do not arrive, and all reports end once its links are repaired.
+std::optional<std::string> ReplaceChokedLeader(World& world, const Clients& clients) {
+  const auto is_new = [&](NodeId id) { return world.speaks(id) == kNewestVersion; };
+  const NodeId choked = world.Leader();
+  if (choked == 0 || world.roll().voters().size() < 3 ||
+      !std::ranges::all_of(world.ids(), is_new)) {
+    return std::nullopt;
+  }
+  world.ChokePort(choked, replica::SizeOf(paxos::Heartbeat{}));
+  std::ranges::for_each(clients, [](const auto& client) { client->Resume(); });
+  const Slot decided = world.decided();
+  const auto is_replaced = [&] {
+    return world.decided() > decided && world.Leader() != 0 && world.Leader() != choked;
+  };
+  if (!world.RunUntil(is_replaced, 30 * kSecond)) {
+    return Late(world, "R8: a leader whose blocks do not arrive is not replaced within 30 s");
+  }
+  world.Note(Situation::kChokedLeaderReplaced);
+  world.RepairChokedLinks();
+  const auto is_sound = [&](NodeId id) {
+    return !world.Up(id) || world.replica(id).Report().stuck.Peers().empty();
+  };
+  if (!world.RunUntil([&] { return std::ranges::all_of(world.ids(), is_sound); }, 20 * kSecond) ||
+      !Settles(world, clients)) {
+    return Late(world, "R8: the nodes do not recover within 20 s after a link was repaired");
+  }
+  return std::nullopt;
+}
+
 /// The majorities that are tried alone: one, or if `each` is set, each one of a small cluster.
 std::vector<std::vector<NodeId>> MajoritiesToTry(World& world, bool each) {
   std::vector<std::vector<NodeId>> majorities;
@@ -277,6 +306,9 @@ Report Run(const Plan& plan, std::ostream* trace) {
   }
   if (!report.failure) {
     report.failure = HealAndSettle(world, doors, clients, plan);
+  }
+  if (!report.failure && plan.chokes_links) {
+    report.failure = ReplaceChokedLeader(world, clients);
   }
   if (!report.failure && plan.all_start_damaged && CanAllStartDamaged(world)) {
     report.failure = AllStartDamaged(&world);

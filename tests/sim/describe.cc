@@ -14,7 +14,8 @@ struct Describer {
     return "Heartbeat promised " + m.promised.ToString() + " accepted " + m.accepted.ToString() +
            " tip " + std::to_string(m.tip) + " decided " + std::to_string(m.decided) + " heard " +
            std::to_string(m.heard) + (m.leading ? " leading" : "") +
-           (m.satisfied ? " content" : "");
+           (m.satisfied ? " content" : "") +
+           (m.stuck != 0 ? " stuck " + std::to_string(m.stuck) : "") + (m.is_test ? " test" : "");
   }
   std::string operator()(const paxos::Prepare& m) const {
     return "Prepare " + m.ballot.ToString() + " accepted " + m.accepted.ToString() + " tip " +

@@ -55,6 +55,9 @@ class Liar {
     ways_.emplace_back([&m] { m.tip = m.decided = kRefused - 1; });
     ways_.emplace_back([&m] { m.heard = 0x3fe; });
     ways_.emplace_back([&m] { m.heard = 0; });
+    ways_.emplace_back([&m] { m.stuck = 0x3fe; });
+    Flip(&m.was_stuck);
+    Any(&m.wanted_test);
   }
   void operator()(paxos::Prepare& m) {
     Ballot(&m.ballot);

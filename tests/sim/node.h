@@ -113,7 +113,9 @@ struct SimulatedNode {
   Micros slow_sync = 0;
   Micros stood = 0;                // the time for which long syncs have stopped the replica's clock
   ByNode<paxos::Heartbeat> beats;  // the last one to each node
-  bool moved_out = false;          // its address is that of its copy
+  // When each node has confirmed the large blocks that this one has sent it.
+  std::array<Micros, kMaxNodes + 1> blocks_confirmed_at = {};
+  bool moved_out = false;  // its address is that of its copy
   bool was_leading = false;
   bool terminates = false;
   bool is_in_turn = false;  // The engine runs, or waits for a commit.

@@ -94,6 +94,11 @@ bool PassCodecOf(ClusterVersion speaks, replica::Message* message) {
     beat->kept = beat->wall = 0;
     beat->signs_statements = beat->signs_changes = false;
   }
+  if (auto* beat = std::get_if<paxos::Heartbeat>(message)) {
+    beat->tests_links = beat->was_stuck = beat->is_test = false;
+    beat->stuck = 0;
+    beat->wanted_test = 0;
+  }
   const auto is_read = [speaks](const BlockPtr& block) { return FirstToRead(*block) <= speaks; };
   const auto has_known_blocks = [&is_read](const auto& body) {
     if constexpr (requires { body.blocks.begin(); }) {

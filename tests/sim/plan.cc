@@ -69,6 +69,8 @@ class Striker {
         return SlowDisk();
       case FaultKind::kDelayWriters:
         return DelayWriters();
+      case FaultKind::kChokeLinks:
+        return ChokeLinks();
       case FaultKind::kStand:
         return world_->MakeStand(Any());
       case FaultKind::kDuel:
@@ -106,6 +108,20 @@ class Striker {
       dice_.Chance(0.8) ? world_->DelayStateWriter(id, duration)
                         : world_->DelayLedgerFlush(id, duration);
     }
+  }
+
+  /// Chokes a node's port or single directions for a while. Most blocks have only some hundred bytes.
+  void ChokeLinks() {
+    const std::size_t bytes = dice_.Between(replica::SizeOf(paxos::Heartbeat{}), 600);
+    if (dice_.Chance(0.6)) {
+      world_->ChokePort(dice_.Chance(0.6) ? LeaderOrAny() : Any(), bytes);
+    }
+    for (std::uint64_t i = dice_.Below(4); i > 0; --i) {
+      const NodeId from = dice_.Chance(0.6) ? LeaderOrAny() : Any();
+      world_->Choke(from, Any(), bytes);
+    }
+    world_->FaultAt(world_->now() + dice_.Between(kSecond, 6 * kSecond),
+                    [world = world_] { world->RepairChokedLinks(); });
   }
 
   /// The steps of an operator.
@@ -420,6 +436,20 @@ void DrawDelayedWriters(Plan* plan) {
   }
 }
 
+/// In some plans links carry heartbeats but no blocks. Nodes then notice that sooner than real ones, because the
+/// faults last only seconds. Uses its own random numbers.
+void DrawChokedLinks(Plan* plan) {
+  Random random(plan->seed * 236'887'691 + 47);
+  plan->chokes_links = !plan->hardship && random.Chance(0.2);
+  if (!plan->chokes_links) {
+    return;
+  }
+  plan->world.stuck_after = random.Between(kSecond / 2, 2 * kSecond);
+  for (std::uint64_t i = random.Between(1, 3); i > 0; --i) {
+    AddStep(plan, FaultKind::kChokeLinks, 0, 70, random);
+  }
+}
+
 /// In some plans the members change. These begin with few nodes and have no hardship, which pays for the
 /// changes. Uses its own random numbers.
 void DrawChanges(Plan* plan) {
@@ -524,6 +554,7 @@ Plan PlanOf(std::uint64_t seed) {
   DrawChanges(&plan);
   DrawDamagedStarts(&plan);
   DrawDelayedWriters(&plan);
+  DrawChokedLinks(&plan);
   return plan;
 }
 

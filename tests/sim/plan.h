@@ -53,6 +53,7 @@ struct Fault {
     kChangeMembers,
     kRotAndRestart,
     kDelayWriters,
+    kChokeLinks,
   };
   std::size_t number = 0;  ///< Its index in the whole plan, to name it.
   Kind kind = Kind::kHeal;
@@ -88,6 +89,9 @@ struct Plan {
 
   /// Once all is healed, all nodes restart with damage at once.
   bool all_start_damaged = false;
+
+  /// Links carry heartbeats but no blocks. Once all is healed, that happens to the leader again.
+  bool chokes_links = false;
 
   /// At the end all ledgers are lost, or all but a few.
   bool lose_ledgers = false;

@@ -92,6 +92,9 @@ void Process::BeforeApply() {
   if (is_in_background()) {
     BeforeVotes();
   }
+  for (NodeId peer = 1; peer <= kMaxNodes; ++peer) {
+    node_.replica->SetBlocksInTransit(peer, Now() < node_.blocks_confirmed_at.at(peer));
+  }
   applied_ = node_.machine->applied();
   unwritten_ = node_.replica->acceptor().unwritten_bytes();
 }

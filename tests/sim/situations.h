@@ -138,6 +138,7 @@ enum class Situation : std::uint8_t {
   kRemovedNodeTold,
   kRestoredWithOtherMembers,
   kTooManyUnappliedBlocks,
+  kChokedLeaderReplaced,
   kCount,
 };
 
@@ -272,6 +273,7 @@ inline constexpr std::array<const char*, static_cast<std::size_t>(Situation::kCo
         "removed node told so",
         "cluster restored or recovered with other members",
         "too many blocks waited for the state's writer",
+        "leader replaced because its blocks did not arrive",
 };
 
 class Situations {

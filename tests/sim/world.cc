@@ -131,6 +131,7 @@ void World::Start(NodeId id) {
   options.was_member = node.disk.member() || node.joins;
   options.key = chain::PublicHalf(node.disk.seed());
   options.timing.settled = 300'000;  // or idle clusters would hardly ever occur
+  options.timing.stuck = options_.stuck_after;
   options.max_slots_in_flight = options_.slots_in_flight;
   options.max_unapplied_bytes = options_.max_unapplied_bytes;
   options.speaks = node.speaks;

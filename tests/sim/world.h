@@ -66,6 +66,7 @@ struct WorldOptions {
   std::uint64_t checkpoint_bytes = 4'000;
   Micros base_patience = 30 * kSecond;
   Micros comparison_interval = replica::Options().comparison_interval;
+  Micros stuck_after = 10 * kSecond;   ///< See paxos::Timing::stuck.
   std::uint64_t live_bytes = 1 << 20;  ///< What each replica is told, whatever its state holds.
   Labour labour;
   std::ostream* trace = nullptr;  ///< Gets one line for each event, if set.
@@ -73,6 +74,8 @@ struct WorldOptions {
 
 class World {
  public:
+  static constexpr std::size_t kMtu = 1400;
+
   explicit World(const WorldOptions& options);
 
   // Time.
@@ -150,6 +153,14 @@ class World {
     Cut(b, a);
   }
   void Heal();
+  /// Gives one direction a wrong MTU. A message above kMtu blocks its connection until TCP gives up, and all
+  /// messages behind it are lost. On the blocks' connection, the limit is `block_bytes`.
+  void Choke(NodeId from, NodeId to, std::size_t block_bytes = kMtu) {
+    choked_[{from, to}].block_bytes = block_bytes;
+  }
+  /// Chokes all links of the node, in both directions.
+  void ChokePort(NodeId node, std::size_t block_bytes = kMtu);
+  void RepairChokedLinks() { choked_.clear(); }
   /// Ends all faults: mends links, loses no more messages, starts dead nodes, cancels planned
   /// crashes.
   void EndAllFaults();
@@ -321,6 +332,10 @@ class World {
     Slot skipped_by_spoiled = 0;
     Slot greatest_base = 0;  // that any node of this era has had
   };
+  struct ChokedLink {
+    std::size_t block_bytes = kMtu;
+    std::map<replica::Lane, Micros> blocked_until = {};
+  };
   struct Changes {
     bool begun = false;
     Slot checked = 0;                            // the last slot whose votes were counted
@@ -405,6 +420,8 @@ class World {
   /// `before`: the room that the replica knew of when the turn began.
   void TakeFromReserve(NodeId id, replica::Room before, const replica::LedgerWrite& write);
   std::optional<Micros> ArrivalOf(NodeId from, const replica::Outbound& message);
+  /// Returns whether a choked link loses the message.
+  bool IsChoked(NodeId from, const replica::Outbound& message);
   Micros Clock(Node& node);
   /// R11: one broken clock does not move the time of blocks.
   void CheckBlockTimes(NodeId id, std::span<const BlockPtr> blocks);
@@ -492,6 +509,7 @@ class World {
   std::vector<NodeId> ids_;
   ByNode<Node, std::size_t{2} * kCopies> nodes_;
   std::set<std::pair<NodeId, NodeId>> cuts_;
+  std::map<std::pair<NodeId, NodeId>, ChokedLink> choked_;
   Filter is_lost_;
   Hardship hardship_;
   std::map<std::tuple<NodeId, NodeId, replica::Lane>, Connection> connections_;

@@ -377,6 +377,7 @@ void World::FaultAt(Micros time, std::function<void()> fault) {
 
 void World::EndAllFaults() {
   Heal();
+  RepairChokedLinks();
   options_.loss = 0;
   is_lost_ = nullptr;
   StopCopies();

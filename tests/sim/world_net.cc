@@ -107,6 +107,27 @@ std::optional<Micros> World::ArrivalOf(NodeId from, const replica::Outbound& mes
   return connection.Send(sent, replica::SizeOf(message.message), way, hardship_);
 }
 
+void World::ChokePort(NodeId node, std::size_t block_bytes) {
+  for (const NodeId other : all_ids_) {
+    Choke(node, other, block_bytes);
+    Choke(other, node, block_bytes);
+  }
+}
+
+bool World::IsChoked(NodeId from, const replica::Outbound& message) {
+  const auto link = choked_.find({from, message.to});
+  if (link == choked_.end()) {
+    return false;
+  }
+  const replica::Lane lane = replica::LaneOf(message.message);
+  const std::size_t limit = lane == replica::Lane::kLarge ? link->second.block_bytes : kMtu;
+  Micros& until = link->second.blocked_until[lane];
+  if (now_ >= until && replica::SizeOf(message.message) > limit) {
+    until = now_ + options_.stuck_after / 2;  // 5 s by default, as in net/peers/socket_set.cc
+  }
+  return now_ < until;
+}
+
 void World::Deliver(NodeId from, const replica::Outbound& message) {
   const std::size_t kind = message.message.index();
   trace_ = (trace_ ^ (now_ << 16 | from << 12 | message.to << 8 | kind)) * 0x100000001b3U;
@@ -117,7 +138,8 @@ void World::Deliver(NodeId from, const replica::Outbound& message) {
       beat != nullptr && !beat->behind_blocks) {
     nodes_.at(from).beats.Put(message.to, *beat);
   }
-  if (!nodes_.contains(message.to) || (is_lost_ && is_lost_(from, message))) {
+  if (!nodes_.contains(message.to) || (is_lost_ && is_lost_(from, message)) ||
+      IsChoked(from, message)) {
     return;
   }
   const NodeId place = PlaceOf(from, message.to);
@@ -168,6 +190,10 @@ void World::Send(NodeId from, NodeId place, const replica::Outbound& message) {
     if (const auto* beat = std::get_if<paxos::Heartbeat>(&message.message);
         beat != nullptr && beat->leading && beat->satisfied) {
       led_at_ = std::max(led_at_, *arrival);
+    }
+    if (replica::HasLargeBlocks(message.message)) {
+      Micros& confirmed_at = nodes_.at(from).blocks_confirmed_at.at(message.to);
+      confirmed_at = std::max(confirmed_at, *arrival + options_.delay_min);
     }
     ReportProgress(from, place, *arrival, replica::SizeOf(message.message));
     At(*arrival, [this, from, place, life = life(place), sent = std::move(inbound)]() mutable {

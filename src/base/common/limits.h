@@ -41,6 +41,8 @@ inline constexpr std::size_t kMaxPeerMessageBytes = 64 * 1024 * 1024;
 inline constexpr std::size_t kMaxPeerQueueBytes = 8 * 1024 * 1024;
 /// Bytes. Larger messages between nodes share a connection with the blocks.
 inline constexpr std::size_t kLargeMessageBytes = 16 * 1024;
+/// Bytes. Up to this size, a block costs a link less than the messages that would avoid sending it.
+inline constexpr std::size_t kSmallBlockBytes = 64 * 1024;
 /// Comparisons, and operations in each branch, of one transaction.
 inline constexpr std::size_t kMaxTxnOperations = 128;
 /// Keys, and bytes of entries, that one transaction may compare, and as many that it may get: a node does

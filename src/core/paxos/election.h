@@ -36,6 +36,7 @@ struct Timing {
   Micros election = 300'000;     ///< The time that a candidate has before another one stands.
   Micros deference = 60'000;     ///< The lead that a node gives to one with a better log.
   Micros stall = 1'100'000;      ///< A sync of a peer that takes less is waited for.
+  Micros stuck = 10'000'000;     ///< A link that loses all large messages for this time is stuck.
   Micros park = 700'000;         ///< How long a request waits for a leader before it is refused.
   Micros settled = 10'000'000;   ///< After this time with the same leader a node knows its network.
   Micros expire = 10'000'000;    ///< A request without an answer is given up after this time.

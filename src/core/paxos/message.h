@@ -80,6 +80,12 @@ struct Heartbeat {
   Micros wall = 0;       ///< The sender's time of day; 0: an older release, which does not send it.
   bool signs_statements = false;  ///< False: an older release, which must not get AskStatement.
   bool signs_changes = false;     ///< False: an older release, which must not be asked for changes.
+  // The tests of links (core/replica/stuck_links.h).
+  bool tests_links = false;       ///< False: an older release, which knows none of these fields.
+  std::uint32_t stuck = 0;        ///< Bit i: large messages of node i do not reach the sender.
+  std::uint64_t wanted_test = 0;  ///< Each new value asks the receiver for one test; 0: none.
+  bool was_stuck = false;         ///< Before its restart, the receiver had the sender in `stuck`.
+  bool is_test = false;           ///< This copy has kLargeMessageBytes of padding.
   StateDigests digests = {};
 };
 

@@ -6,6 +6,7 @@
 #include "base/common/check.h"
 #include "base/common/limits.h"
 #include "core/chain/block_format.h"
+#include "core/replica/lane.h"
 #include "core/replica/replica.h"
 #include "core/replica/upgrade.h"
 
@@ -16,7 +17,6 @@ namespace {
 // messages, wake-ups and a sync. With many or large requests, waiting for a follower that is
 // briefly delayed costs more, so the leader asks all of them.
 constexpr std::size_t kFewRequests = 64;
-constexpr std::size_t kSmallBlockBytes = 64 * 1024;
 
 /// A candidate or leader may use only its own ballot, and only in its present incarnation.
 bool Owns(NodeId from, Incarnation incarnation, const Ballot& ballot) {
@@ -238,6 +238,7 @@ void Replica::OnAccepted(NodeId from, Incarnation incarnation, const paxos::Acce
       block_quorum_.Answered(from);
     }
     core_.leader->OnAccepted(from, incarnation, accepted.tip);
+    resends_.OnAccepted(from, accepted.tip);
     CountVotes();
   }
 }
@@ -257,10 +258,30 @@ void Replica::OnBehind(NodeId from, Incarnation /*incarnation*/, const paxos::Be
     for (Slot slot = log.tip(); is_early && slot > behind.decided && slot >= log.first(); --slot) {
       missing_bytes += log.At(slot)->encoded.size();
     }
-    if (missing_bytes <= kSmallBlockBytes) {
-      BringUp(from, behind.decided);
+    if (missing_bytes > kSmallBlockBytes) {
+      return;
     }
-    return;
+  }
+  if (resends_.Admit(from, behind)) {
+    AnswerBehind(from, behind);
+  }
+}
+
+void Replica::AnswerDeferredBehinds() {
+  for (const NodeId node : core_.election.peers()) {
+    if (std::optional<paxos::Behind> behind = resends_.TakeDeferred(node)) {
+      // The follower may have fetched blocks meanwhile.
+      const paxos::Heartbeat* const last = core_.election.Last(node);
+      behind->decided = std::max(behind->decided, last != nullptr ? last->decided : 0);
+      OnBehind(node, core_.LifeOf(node), *behind);
+    }
+  }
+}
+
+void Replica::AnswerBehind(NodeId from, const paxos::Behind& behind) {
+  const paxos::Log& log = core_.log();
+  if (behind.accepted != behind.ballot) {
+    return BringUp(from, behind.decided);
   }
   if (behind.decided == log.tip() && log.tip_block().encoded.size() > kSmallBlockBytes) {
     return BringUp(from, log.tip());  // The follower has fetched the tip, so the hash is enough.
@@ -285,9 +306,16 @@ void Replica::OnBehind(NodeId from, Incarnation /*incarnation*/, const paxos::Be
     return BringUp(from, next - 1);
   }
   for (BlockPtr& block : blocks) {
-    core_.SendEarly(from, paxos::Accept{core_.leader->ballot(), log.decided(), std::move(block)});
+    SendBlocks(from, paxos::Accept{core_.leader->ballot(), log.decided(), std::move(block)});
   }
   sent_[from] = log.tip();
+}
+
+void Replica::SendBlocks(NodeId follower, Message message) {
+  if (HasLargeBlocks(message)) {
+    resends_.SetInTransit(follower, true);  // The network reports that only later in the turn.
+  }
+  core_.SendEarly(follower, std::move(message));
 }
 
 void Replica::BringUp(NodeId follower, const paxos::Promise& promise) {
@@ -302,8 +330,8 @@ void Replica::BringUp(NodeId follower, Slot known) {
   if (known + 1 < log.first() || known > log.tip()) {
     return;  // the follower first fetches decided blocks from any node, then sends Behind again
   }
-  core_.SendEarly(follower, paxos::AcceptSync{core_.leader->ballot(), log.decided(), log.tip(),
-                                              log.tip_hash(), log.From(known + 1)});
+  SendBlocks(follower, paxos::AcceptSync{core_.leader->ballot(), log.decided(), log.tip(),
+                                         log.tip_hash(), log.From(known + 1)});
   sent_[follower] = log.tip();
 }
 
@@ -401,6 +429,9 @@ void Replica::SpreadBlocks() {
   const bool few =
       requests_.open_writes() <= kFewRequests && log.tip_block().encoded.size() <= kSmallBlockBytes;
   for (const NodeId node : core_.election.peers()) {
+    if (resends_.IsDeferred(node)) {
+      continue;  // The follower would drop these blocks.
+    }
     Slot& sent = sent_[node];
     // Blocks that are held back must still be in memory when they are sent.
     if (few && log.tip() - sent <= core_.options.recent_blocks / 8 && !block_quorum_.Asks(node) &&
@@ -409,7 +440,7 @@ void Replica::SpreadBlocks() {
     }
     for (Slot slot = std::max(sent + 1, log.first());
          core_.election.Heard(node, core_.now) && slot <= log.tip(); ++slot) {
-      core_.SendEarly(node, paxos::Accept{core_.leader->ballot(), log.decided(), log.At(slot)});
+      SendBlocks(node, paxos::Accept{core_.leader->ballot(), log.decided(), log.At(slot)});
     }
     sent = log.tip();
   }

@@ -98,13 +98,16 @@ void ClientRequests::Forward(Token token) {
   }
   waiting_.HandTo(token, known_leader_);
   if (known_leader_ != core_.options.self) {
+    last_asked_ = known_leader_;
     // The leader knows the cluster version best, but an older one would drop the request.
     const paxos::Heartbeat* const last = core_.election.Last(known_leader_);
     const ClusterVersion speaks = last != nullptr ? last->speaks : kFirstVersion;
     if (const Status spoken = CheckVersion(waiting.request, speaks); !spoken.ok()) {
       Settle(token, AnswerOf(spoken));
     } else if (waiting.is_write) {
-      core_.SendEarly(known_leader_, ForwardWrite{token, waiting.request});
+      if (!waiting_.JoinEqualWrite(token)) {
+        core_.SendEarly(known_leader_, ForwardWrite{token, waiting.request});
+      }
     } else if (waiting.manage && speaks < waiting.manage->needs()) {
       AnswerLocal(token, LeaderTooOld());
     } else {
@@ -159,6 +162,9 @@ void ClientRequests::OnForwardAnswer(const ForwardAnswer& forward) {
     // The leader went back to an older program, which takes the call for a read.
     AnswerLocal(forward.token, LeaderTooOld());
   } else {
+    for (const Token repeat : waiting_.RepeatsOf(forward.token)) {
+      Settle(repeat, forward.answer);
+    }
     Settle(forward.token, forward.answer);
   }
 }
@@ -175,12 +181,12 @@ void ClientRequests::Settle(Token token, api::Answer answer) {
 }
 
 void ClientRequests::AnswerLocal(Token token, api::Answer answer) {
-  waiting_.Remove(token);
+  waiting_.Remove(token, core_.now);
   answer.leader = core_.LeaderHint();
   core_.effects.answers.push_back({token, std::move(answer)});
 }
 
-void ClientRequests::GiveUpWaiting() {
+NodeId ClientRequests::GiveUpWaiting() {
   const bool removed = core_.RemovedAt() != 0;
   std::vector<Token> tokens = waiting_.Overdue(core_.now, removed ? 0 : core_.options.timing.park,
                                                core_.options.timing.expire, kMostATick);
@@ -192,10 +198,13 @@ void ClientRequests::GiveUpWaiting() {
       }
     }
   }
+  NodeId silent = 0;
   for (const Token token : tokens) {
     const WaitingRequest& waiting = *waiting_.Find(token);
+    silent = waiting.in_play > 0 && waiting.handed_to != core_.options.self ? last_asked_ : silent;
     AnswerLocal(token, Refusal(waiting.is_write && waiting.in_play > 0));
   }
+  return silent;
 }
 
 api::Answer ClientRequests::Refusal(bool maybe_applied) const {

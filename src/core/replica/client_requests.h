@@ -47,8 +47,9 @@ class ClientRequests {
   /// `leader` leads in `ballot`; 0: no node leads. Forwards the waiting requests to the leader.
   void Follow(NodeId leader, const Ballot& ballot);
   void OnForwardAnswer(const ForwardAnswer& forward);
-  /// Refuses requests that have waited for too long.
-  void GiveUpWaiting();
+  /// Refuses requests that have waited for too long. Returns the leader that has left one of them
+  /// unanswered, or 0.
+  NodeId GiveUpWaiting();
 
   // At the leader.
 
@@ -147,6 +148,7 @@ class ClientRequests {
   BatchDelay batch_delay_;
   std::map<NodeId, std::size_t> answer_room_;
   NodeId known_leader_ = 0;  // the node that requests are forwarded to
+  NodeId last_asked_ = 0;    // the other node that got the last request
   Ballot known_ballot_;      // the ballot in which it leads
 };
 

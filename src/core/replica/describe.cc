@@ -47,6 +47,7 @@ api::Situation Replica::Assess() const {
     return there;
   }
   there.other = doubter != 0 ? doubter : leader;
+  there.stuck = stuck_links_.Report();
   there.speaks = core_.options.speaks;
   there.needed = UnspokenVersion(core_).value_or(0);
   const Member* const own = core_.members().Find(there.node);
@@ -54,6 +55,7 @@ api::Situation Replica::Assess() const {
                      (core_.options.joins && core_.MustNotForm());
   there.kind = there.removed != 0                                  ? Kind::kRemoved
                : backpressure().IsHung()                           ? Kind::kHung
+               : stuck_links_.IsCutOff()                           ? Kind::kStuckLinks
                : there.needed != 0                                 ? Kind::kTooOld
                : transfer_.install().replaces_log()                ? Kind::kInstalling
                : joins                                             ? Kind::kJoining
@@ -115,7 +117,9 @@ api::ReplicaStatus Replica::Report() const {
   status.applied = core_.machine->applied();
   status.tip = core_.log().tip();
   status.tip_hash = core_.log().tip_hash();
-  status.quorum = leader != 0 && IsSatisfied() && !backpressure().IsHung();
+  status.quorum =
+      leader != 0 && IsSatisfied() && !backpressure().IsHung() && !stuck_links_.IsCutOff();
+  status.stuck = stuck_links_.Report();
   status.heard = core_.election.LinkedCount(core_.now);
   status.missing = core_.Missing();
   status.goal = std::max(status.decided, core_.GoalSlot());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 namespace cairn::replica {
 namespace {
@@ -33,7 +34,10 @@ std::optional<api::Answer> Handover::Pursue(NodeId node, Micros since) {
     return api::Answer{Code::kOk, {}, core_.log().decided(), name + " leads", 0};
   }
   if (failed_ == node && failed_at_ > since) {
-    return refuse(Status::Other(name + " did not take over in time, and " +
+    const char* const why = Reached(node) < core_.log().tip()
+                                ? ", because it has not accepted the leader's newest blocks"
+                                : "";
+    return refuse(Status::Other(name + " did not take over in time" + why + ", and " +
                                 NodeNamed(core_.options.self) +
                                 " still leads; check `cairn status` and try again"));
   }
@@ -104,6 +108,13 @@ Status Handover::CheckFit(NodeId node) const {
   const auto unfit = [node](const char* why) { return Status::Unavailable(NodeNamed(node) + why); };
   if (!core_.election.Linked(node, core_.now)) {
     return unfit(" is not connected to the leader");
+  }
+  const NodeId self = core_.options.self;
+  for (const auto& [from, to] : {std::pair(self, node), std::pair(node, self)}) {
+    if (links_.IsStuck(from, to)) {
+      return Status::Unavailable(NodeNamed(node) + " can't lead, because " +
+                                 api::Describe(api::StuckLinks{.node = from, .receivers = {to}}));
+    }
   }
   if (!core_.Votes(node)) {
     return unfit(" has no vote until a block readmits it");

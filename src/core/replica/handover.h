@@ -14,13 +14,15 @@
 #include "api/answer.h"
 #include "core/replica/core.h"
 #include "core/replica/disks.h"
+#include "core/replica/stuck_links.h"
 
 namespace cairn::replica {
 
 class Handover {
  public:
-  /// Neither is owned.
-  Handover(Core& core, const Disks& disks) : core_(core), disks_(disks) {}
+  /// No argument is owned.
+  Handover(Core& core, const Disks& disks, const StuckLinks& links)
+      : core_(core), disks_(disks), links_(links) {}
 
   /// Works towards "`node` leads", for a call that came at `since`. Returns the answer once there is
   /// one. Requires: this node leads.
@@ -47,7 +49,7 @@ class Handover {
   };
 
   void Begin(NodeId to);
-  /// Whether the node is linked, has a vote and room on its disk, and does not stop.
+  /// Whether the node has a link that carries blocks, a vote and free space, and does not stop.
   [[nodiscard]] Status CheckFit(NodeId node) const;
   [[nodiscard]] bool KnowsTakeOver(NodeId node) const;
   /// The slot up to which the node surely has this leader's log.
@@ -57,6 +59,7 @@ class Handover {
 
   Core& core_;
   const Disks& disks_;
+  const StuckLinks& links_;
   std::optional<Attempt> attempt_;
   bool leaving_ = false;
   NodeId failed_ = 0;  // the last node that did not take over,

@@ -28,6 +28,9 @@ enum class Lane : std::uint8_t { kQuick, kLarge };
             bytes += block->encoded.size();
           }
         }
+        if constexpr (std::is_same_v<Verb, paxos::Heartbeat>) {
+          bytes += verb.is_test ? kLargeMessageBytes : 0;
+        }
         if constexpr (std::is_same_v<Verb, paxos::Accept>) {
           bytes += verb.block->encoded.size();
         }
@@ -61,6 +64,13 @@ enum class Lane : std::uint8_t { kQuick, kLarge };
                           std::holds_alternative<paxos::AcceptSync>(message) ||
                           std::holds_alternative<paxos::Blocks>(message);
   return of_the_log || SizeOf(message) > kLargeMessageBytes ? Lane::kLarge : Lane::kQuick;
+}
+
+/// Whether the message carries so much of a leader's log that the network must track it (resends.h).
+[[nodiscard]] inline bool HasLargeBlocks(const Message& message) {
+  return (std::holds_alternative<paxos::Accept>(message) ||
+          std::holds_alternative<paxos::AcceptSync>(message)) &&
+         SizeOf(message) > kSmallBlockBytes;
 }
 
 /// Whether the replica retransmits the message by itself, so that a full queue may drop it.

@@ -142,7 +142,7 @@ void Replica::OnTakeOver(NodeId from, Incarnation incarnation, const paxos::Take
     core_.refusal = api::Refusal::kOtherBallot;
   } else if (!IsVoter()) {
     core_.refusal = api::Refusal::kNoVote;
-  } else if (disks_.MayLead() && !handover_.leaving()) {
+  } else if (disks_.MayLead() && !handover_.leaving() && !stuck_links_.IsCutOff()) {
     Campaign();
   }
 }

@@ -61,6 +61,7 @@ void Replica::Tick(Micros now, Micros wall) {
   if (comparison_.is_outvoted() && !Ended()) {
     return core_.Exit({ExitReason::Kind::kWrongState});
   }
+  stuck_links_.Tick(transfer_.learner().arrivals());
   HandOnRequests();
   if (core_.leader) {
     AskAll();
@@ -83,7 +84,9 @@ void Replica::Tick(Micros now, Micros wall) {
     SendHeartbeats();
     requests_.reads().Forget(core_.now - std::min(core_.now, core_.options.timing.expire));
   }
-  requests_.GiveUpWaiting();
+  if (const NodeId silent = requests_.GiveUpWaiting(); silent != 0) {
+    stuck_links_.Suspect(silent);
+  }
   fencing_.Tick();
   transfer_.Tick();
   heads_.Tick();
@@ -107,6 +110,7 @@ void Replica::Step(const Inbound& inbound) {
     core_.Welcome(inbound.from);
   }
   core_.election.OnWord(inbound.from, inbound.incarnation, inbound.stamp.life, core_.now);
+  stuck_links_.OnMessage(inbound);
   Dispatch(inbound);
   FollowMembers();
   // R1: a node that has promised a higher ballot than its own no longer leads or stands.
@@ -242,6 +246,7 @@ void Replica::Apply(Effects* effects) {
   transfer_.AfterApply();
   requests_.ServeReads();
   requests_.ServeAdmins([this](const Reads::Pending& call) { return Pursue(call); });
+  AnswerDeferredBehinds();
   RunHandover();
   heads_.Run();
   ProposeMembers();
@@ -382,6 +387,10 @@ void Replica::KeepLeading() {
     StopLeading();  // the others can go on without this disk
     return;
   }
+  if (stuck_links_.MustGiveWay()) {
+    StopLeading();
+    return;
+  }
   if (handover_.active()) {
     return;  // the successor's greater ballot is no reason to stand, and no block is sealed
   }
@@ -408,7 +417,7 @@ void Replica::ConsiderElection() {
                                                                          log.tip(), core_.now));
   const bool may_stand = IsVoter() && !handover_.leaving() && able && !core_.BesideACluster() &&
                          !IsSatisfied() && !core_.election.NeighbourContent(core_.now) &&
-                         core_.HasLinkedQuorum() && core_.GreatestBase() <= log.decided();
+                         stuck_links_.ReachesQuorum() && core_.GreatestBase() <= log.decided();
   if (core_.LeaderHint() != 0 && tries_ > 0) {
     tries_ = 0;
     next_stand_ = 0;
@@ -472,6 +481,7 @@ void Replica::SendPrepares() {
 
 void Replica::StopLeading() {
   core_.leader.reset();
+  resends_ = {};
   handover_.OnStopLeading();
   unsupported_since_ = 0;
   unled_since_ = 0;
@@ -537,11 +547,13 @@ void Replica::SendHeartbeats() {
   for (const NodeId node : core_.election.peers()) {
     core_.election.Echo(node, core_.now, &beat.echo, &beat.held);
     beat.forked = fencing_.ForkedRunOf(node);
+    stuck_links_.Tell(node, &beat);
     core_.Send(node, beat);
-    if (also_behind_blocks) {
+    beat.is_test = stuck_links_.TakeTestRequest(node);
+    if (also_behind_blocks || beat.is_test) {
       beat.behind_blocks = true;
       core_.Send(node, beat);
-      beat.behind_blocks = false;
+      beat.behind_blocks = beat.is_test = false;
     }
   }
 }

@@ -28,7 +28,7 @@
 // ClientRequests takes a client's request to its answer, StateTransfer fetches blocks and checkpoints from
 // peers and prunes, Fencing decides which senders count, Heads gathers signatures of the history, Handover
 // finds a successor, MemberChanges adds and removes members, StateComparison finds a wrong state. They share
-// Core and Disks (which disks are full).
+// Core, Disks (which disks are full) and StuckLinks (which links carry no blocks).
 
 #include <algorithm>
 #include <map>
@@ -51,7 +51,9 @@
 #include "core/replica/proofs/heads.h"
 #include "core/replica/proofs/statements.h"
 #include "core/replica/repetition.h"
+#include "core/replica/resends.h"
 #include "core/replica/state_comparison.h"
+#include "core/replica/stuck_links.h"
 #include "core/replica/thrifty_quorum.h"
 #include "core/replica/transfer/state_transfer.h"
 
@@ -162,6 +164,9 @@ class Replica {
   /// that. If this is never called for a node, there is no limit.
   void SetAnswerRoom(NodeId node, std::size_t bytes) { requests_.SetAnswerRoom(node, bytes); }
 
+  /// Sets whether the node has yet to receive a message that HasLargeBlocks. Call it before each Apply.
+  void SetBlocksInTransit(NodeId node, bool any) { resends_.SetInTransit(node, any); }
+
   [[nodiscard]] Effects TakeEffects();
   /// The write of `effects`, if it has one, is durable. Adds to `effects->after_sync`.
   void OnDurable(Effects* effects);
@@ -200,9 +205,11 @@ class Replica {
   [[nodiscard]] bool Hears(NodeId node) const { return core_.election.Heard(node, core_.now); }
   /// The node that leads, as far as this one knows; 0 if none does.
   [[nodiscard]] NodeId LeaderHint() const { return core_.LeaderHint(); }
-  /// Whether this node will learn what is decided: it hears a leader, and its disk takes the blocks.
+  /// Whether this node will learn what is decided: a leader's blocks arrive, and its disk takes them.
   [[nodiscard]] bool Learns() const {
-    return LeaderHint() != 0 && disks_.MayTake() && !backpressure().IsHung();
+    const NodeId leader = LeaderHint();
+    return leader != 0 && !stuck_links_.IsStuck(leader, core_.options.self) && disks_.MayTake() &&
+           !backpressure().IsHung();
   }
   [[nodiscard]] bool leading() const { return core_.leader.has_value(); }
   [[nodiscard]] bool IsVoter() const;
@@ -258,6 +265,8 @@ class Replica {
   void OnAccept(NodeId from, Incarnation incarnation, const paxos::Accept& accept);
   void OnAccepted(NodeId from, Incarnation incarnation, const paxos::Accepted& accepted);
   void OnBehind(NodeId from, Incarnation incarnation, const paxos::Behind& behind);
+  void AnswerBehind(NodeId from, const paxos::Behind& behind);
+  void AnswerDeferredBehinds();
   void OnBlocks(NodeId from, const paxos::Blocks& blocks);
   void OnBase(NodeId from, const Base& base);
   void OnProbe(NodeId from, Incarnation incarnation, const paxos::Probe& probe);
@@ -273,6 +282,8 @@ class Replica {
   void BringUp(NodeId follower, const paxos::Promise& promise);
   /// Sends the blocks after slot `known`, which the follower has.
   void BringUp(NodeId follower, Slot known);
+  /// Sends an Accept or an AcceptSync.
+  void SendBlocks(NodeId follower, Message message);
   void AskAll();
   void SpreadBlocks();
   void SpreadProbe();
@@ -330,13 +341,15 @@ class Replica {
   Statements statements_{core_, heads_};
   StateComparison comparison_{core_};
   Fencing fencing_;
-  Handover handover_{core_, disks_};
+  StuckLinks stuck_links_{core_};
+  Handover handover_{core_, disks_, stuck_links_};
   MemberChanges changes_{core_, heads_, requests_.lease_times()};
 
   LedgerHead durable_;                   // of the last write that is durable
   Micros idle_from_;                     // Without another write, the disk is idle from then on.
   std::optional<Micros> writing_since_;  // set from TakeEffects with a write until its OnDurable
   std::optional<paxos::Candidate> candidate_;
+  Resends resends_;
   ThriftyQuorum block_quorum_;
   ThriftyQuorum probe_quorum_;
   std::uint64_t probe_at_tick_ = 0;        // the number of the probe round at the last tick

@@ -39,9 +39,10 @@ WaitingRequest& Waiting::At(Token token) {
   return found->second;
 }
 
-void Waiting::Remove(Token token) {
+void Waiting::Remove(Token token, Micros now) {
   const auto found = requests_.find(token);
   CAIRN_CHECK(found != requests_.end(), "a request is answered once");
+  ForgetForward(token, found->second.request, now);
   load_.Remove(found->second.request.author, SizeOf(found->second));
   if (found->second.handed_to == 0) {
     parked_.erase({found->second.parked_at, token});
@@ -58,7 +59,46 @@ void Waiting::HandTo(Token token, NodeId node) {
   request.in_play += 1;
 }
 
+bool Waiting::JoinEqualWrite(Token token) {
+  const Request& request = At(token).request;
+  const auto [first, is_new] =
+      forwarded_.try_emplace({request.client, request.sequence}, Forwarded{token});
+  if (is_new || At(first->second.sent).request != request) {
+    return false;
+  }
+  first->second.repeats.insert(token);
+  return true;
+}
+
+std::set<Token> Waiting::RepeatsOf(Token token) const {
+  const Request& request = requests_.at(token).request;
+  const auto found = forwarded_.find({request.client, request.sequence});
+  return found != forwarded_.end() && found->second.sent == token ? found->second.repeats
+                                                                  : std::set<Token>();
+}
+
+void Waiting::ForgetForward(Token token, const Request& request, Micros now) {
+  const auto found = forwarded_.find({request.client, request.sequence});
+  if (found == forwarded_.end()) {
+    return;
+  }
+  if (found->second.sent != token) {
+    found->second.repeats.erase(token);
+    return;
+  }
+  const std::set<Token> repeats = std::move(found->second.repeats);
+  forwarded_.erase(found);
+  for (const Token repeat : repeats) {
+    Park(repeat, now);
+  }
+}
+
 void Waiting::TakeBack(Token token, Micros now) {
+  ForgetForward(token, At(token).request, now);
+  Park(token, now);
+}
+
+void Waiting::Park(Token token, Micros now) {
   WaitingRequest& request = At(token);
   if (request.handed_to == 0) {
     parked_.erase({request.parked_at, token});
@@ -78,6 +118,7 @@ std::vector<Token> Waiting::Parked(std::size_t most) const {
 }
 
 void Waiting::ParkAll(Micros now) {
+  forwarded_.clear();
   for (auto& [token, request] : requests_) {
     if (request.handed_to != 0) {
       request.handed_to = 0;

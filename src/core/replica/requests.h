@@ -51,9 +51,14 @@ class Waiting {
   /// Null if it was answered already.
   [[nodiscard]] const WaitingRequest* Find(Token token) const;
   /// The request is answered. Requires: it waits.
-  void Remove(Token token);
+  void Remove(Token token, Micros now);
   /// The request was forwarded to `node`. Requires: it waits.
   void HandTo(Token token, NodeId node);
+  /// Call it after HandTo for a write that goes to another node. Returns true if an equal write is on its way
+  /// there already. This one then need not be sent: it shares that answer, or is parked again if none comes.
+  [[nodiscard]] bool JoinEqualWrite(Token token);
+  /// The writes that share the answer of this one. They must be answered first. Requires: it waits.
+  [[nodiscard]] std::set<Token> RepeatsOf(Token token) const;
   /// The node that it was forwarded to did nothing with it. Requires: it waits.
   void TakeBack(Token token, Micros now);
   /// Requests that no leader has now, at most `most`, those parked for longest first.
@@ -70,12 +75,22 @@ class Waiting {
   [[nodiscard]] const std::map<Token, WaitingRequest>& all() const { return requests_; }
 
  private:
+  /// A write that was sent to the leader, and the equal writes that came after it.
+  struct Forwarded {
+    Token sent = 0;
+    std::set<Token> repeats = {};
+  };
+
   WaitingRequest& At(Token token);
+  void Park(Token token, Micros now);
+  /// Takes the request out of `forwarded_`, and parks the writes that waited for its answer.
+  void ForgetForward(Token token, const Request& request, Micros now);
 
   std::map<Token, WaitingRequest> requests_;
   // Indexes, so that not every tick must look at all waiting requests.
   std::set<std::pair<Micros, Token>> parked_;  // by the time of parking
   std::deque<Token> arrivals_;                 // oldest first; some may be answered
+  std::map<std::pair<ClientId, Sequence>, Forwarded> forwarded_;
   QueueLoad load_;
 };
 

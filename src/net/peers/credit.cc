@@ -14,14 +14,15 @@ constexpr std::size_t kSlowestBytesASecond = std::size_t{2} * 1024;
 
 }  // namespace
 
-void Credit::Sent(std::size_t bytes) {
+void Credit::Sent(std::size_t bytes, bool is_tracked) {
   sent_ += bytes + kFrameCost;
+  tracked_ = is_tracked ? sent_ : tracked_;
   unasked_bytes_ += bytes;
 }
 
 std::optional<std::uint64_t> Credit::Ask(Micros now) {
   const bool by_time = sent_ > asked_ && asks_.empty() && now - asked_at_ >= kAskAfter;
-  if (sent_ - asked_ < kAskAfterBytes && !by_time) {
+  if (sent_ - asked_ < kAskAfterBytes && !by_time && tracked_ <= asked_) {
     return std::nullopt;
   }
   if (asks_.empty()) {

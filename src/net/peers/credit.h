@@ -18,7 +18,8 @@ class Credit {
   /// Bytes that each frame counts in addition to its own: ZeroMQ keeps a whole receive buffer for it.
   static constexpr std::size_t kFrameCost = 4096;
 
-  void Sent(std::size_t bytes);
+  /// `is_tracked`: the frame gets an echo of its own, and counts for has_tracked_unread.
+  void Sent(std::size_t bytes, bool is_tracked = false);
   /// The offset to send in an AskEcho, if one is due. Call it after sending.
   [[nodiscard]] std::optional<std::uint64_t> Ask(Micros now);
   /// The peer has taken everything before `offset`. 0: it takes nothing now, but it is alive.
@@ -26,6 +27,7 @@ class Credit {
 
   /// Bytes that were sent and that the peer may not have taken.
   [[nodiscard]] std::size_t unread() const { return sent_ - echoed_; }
+  [[nodiscard]] bool has_tracked_unread() const { return echoed_ < tracked_; }
   [[nodiscard]] bool is_unused() const { return sent_ == 0; }
   [[nodiscard]] bool awaits_echo() const { return !asks_.empty(); }
   /// Whether an echo is overdue even for a very slow link: the connection leads nowhere.
@@ -38,6 +40,7 @@ class Credit {
   };
 
   std::uint64_t sent_ = 0;
+  std::uint64_t tracked_ = 0;  // the end of the last tracked frame
   std::uint64_t asked_ = 0;
   std::uint64_t echoed_ = 0;
   std::size_t unasked_bytes_ = 0;  // without kFrameCost

@@ -318,7 +318,7 @@ bool Outbox::ReadAnswer(Way* way, Dealer* dealer, std::string_view frame) {
   return true;
 }
 
-bool Outbox::SendFrame(const Peer& peer, Dealer* dealer, zmq::message_t& frame) {
+bool Outbox::SendFrame(const Peer& peer, Dealer* dealer, zmq::message_t& frame, bool is_tracked) {
   const std::size_t bytes = frame.size();
   // A small first frame identifies the connection, so that the peer knows whose large frame is arriving.
   if (zmq::message_t first; bytes > kLargeMessageBytes && peer.echoes &&
@@ -334,7 +334,7 @@ bool Outbox::SendFrame(const Peer& peer, Dealer* dealer, zmq::message_t& frame) 
   if (!peer.echoes) {
     return true;
   }
-  dealer->credit().Sent(bytes);
+  dealer->credit().Sent(bytes, is_tracked);
   if (const std::optional<std::uint64_t> offset = dealer->credit().Ask(clock_)) {
     if (encoder_.Encode(header_, AskEcho{*offset}, InFrame(frame)).ok()) {
       (void)dealer->socket().Send(frame);
@@ -383,6 +383,13 @@ std::size_t Outbox::AnswerRoom(NodeId id) const {
     }
   }
   return kMostBesideAnswers - std::min(waiting, kMostBesideAnswers);
+}
+
+bool Outbox::HasBlocksInTransit(NodeId id) const {
+  const auto peer = peers_.find(id);
+  Dealer* const dealer =
+      peer == peers_.end() ? nullptr : peer->second.DealerOf(replica::Lane::kLarge);
+  return dealer != nullptr && dealer->credit().has_tracked_unread();
 }
 
 void Outbox::Send(std::span<const replica::Outbound> messages, const replica::Stamp& stamp,
@@ -439,7 +446,9 @@ void Outbox::SendBatch(const Peer& peer, Dealer* dealer,
       rest = rest.subspan(1);
       continue;
     }
-    if (!SendFrame(peer, dealer, frame)) {
+    const bool has_blocks = std::ranges::any_of(
+        rest.first(taken.value()), [](const auto* each) { return replica::HasLargeBlocks(*each); });
+    if (!SendFrame(peer, dealer, frame, has_blocks)) {
       unsent_ += taken.value();
     }
     rest = rest.subspan(taken.value());

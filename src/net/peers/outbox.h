@@ -81,6 +81,9 @@ class Outbox {
   /// The number of bytes of answers (replica::ForwardAnswer) that may be sent to the peer now.
   /// Answers are never dropped, and must not take the room of blocks.
   [[nodiscard]] std::size_t AnswerRoom(NodeId id) const;
+  /// Whether the peer has yet to confirm a message for which replica::HasLargeBlocks is true. The messages
+  /// of a connection that has ended do not count.
+  [[nodiscard]] bool HasBlocksInTransit(NodeId id) const;
   /// Messages that could not be sent: no connection, a full queue, too large.
   [[nodiscard]] std::uint64_t unsent() const { return unsent_; }
   [[nodiscard]] const Traffic& traffic() const { return traffic_; }
@@ -143,7 +146,7 @@ class Outbox {
   /// False if `dealer` is null or does not take the frame.
   template <typename Body>
   bool SendNow(const Peer& peer, Dealer* dealer, const Body& body);
-  bool SendFrame(const Peer& peer, Dealer* dealer, zmq::message_t& frame);
+  bool SendFrame(const Peer& peer, Dealer* dealer, zmq::message_t& frame, bool is_tracked = false);
 
   PeerHeader header_;  // Of the next frame.
   SocketSet* sockets_;

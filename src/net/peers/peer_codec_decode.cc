@@ -67,6 +67,11 @@ paxos::Heartbeat Take(const wire::Heartbeat& from, FieldCheck& check) {
           .wall = from.wall(),
           .signs_statements = from.signs_statements(),
           .signs_changes = from.signs_changes(),
+          .tests_links = from.tests_links(),
+          .stuck = from.stuck() & kNodeBits,
+          .wanted_test = from.wanted_test(),
+          .was_stuck = from.was_stuck(),
+          .is_test = from.padding().size() >= kLargeMessageBytes,
           .digests = CheckedDigests(from.digests(), check)};
 }
 

@@ -456,6 +456,9 @@ void PeerNetwork::Send(const replica::Outbound& message, const replica::Stamp& s
 
 const std::vector<NodeId>& PeerNetwork::peers() const { return impl_->dialled; }
 std::size_t PeerNetwork::AnswerRoom(NodeId peer) const { return impl_->outbox->AnswerRoom(peer); }
+bool PeerNetwork::HasBlocksInTransit(NodeId peer) const {
+  return impl_->outbox->HasBlocksInTransit(peer);
+}
 
 bool PeerNetwork::Reaches(NodeId peer) const { return impl_->outbox->Reaches(peer); }
 std::string PeerNetwork::AddressesOf(NodeId peer) const { return impl_->outbox->AddressesOf(peer); }

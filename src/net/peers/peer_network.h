@@ -114,7 +114,7 @@ class PeerNetwork final : public Port {
   /// As the functions of Outbox.
   [[nodiscard]] bool Reaches(NodeId peer) const;
   [[nodiscard]] std::string AddressesOf(NodeId peer) const;
-  /// As Outbox::AnswerRoom.
+  [[nodiscard]] bool HasBlocksInTransit(NodeId peer) const;
   [[nodiscard]] std::size_t AnswerRoom(NodeId peer) const;
 
   /// Block 1 is decided and has this hash. From now on every frame names it, and a sender that

@@ -7,6 +7,7 @@
 #include <array>
 #include <filesystem>
 #include <fstream>
+#include <set>
 #include <system_error>
 #include <utility>
 
@@ -197,13 +198,16 @@ struct PeerMetric {
   const char* help;
 };
 constexpr std::size_t kPeerUp = 0;
-constexpr std::array<PeerMetric, 4> kPeerMetrics = {{
+constexpr std::size_t kPeerStuck = 4;
+constexpr std::array<PeerMetric, 5> kPeerMetrics = {{
     {"cairn_peer_up", kGauge, "Whether this node hears the other one."},
     {"cairn_peer_behind_slots", kGauge,
      "Decided blocks that the other node did not know in its last message."},
     {"cairn_peer_round_trip_seconds", kGauge,
      "Typical round-trip time to the other node; 0: not measured."},
     {"cairn_fetched_blocks_total", kCounter, "Blocks that the other node has sent on request."},
+    {"cairn_peer_stuck", kGauge,
+     "Whether the link with the other node carries heartbeats, but no blocks."},
 }};
 
 constexpr std::array kAskedNames = {"write", "read", "lease"};
@@ -289,7 +293,9 @@ void Metrics::Set(const api::StatusReport& report) {
   set(Figure::kInstallParts, status.parts);
   set(Figure::kInstallFetchedParts, status.parts_here);
   set(Figure::kLostParts, status.lost_parts);
+  const std::set<NodeId> stuck = status.stuck.Peers();
   for (NodeId peer = 1; peer <= kMaxNodes; ++peer) {
+    peers_.at(peer).values[kPeerStuck] = stuck.contains(peer) ? 1 : 0;
     if (std::ranges::count(report.links, peer, &api::LinkStatus::peer) == 0) {
       peers_.at(peer).exists = false;
     }

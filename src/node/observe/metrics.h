@@ -156,7 +156,7 @@ class Metrics {
   std::array<std::atomic<double>, static_cast<std::size_t>(Figure::kLast) + 1> figures_{};
   struct PeerRow {
     std::atomic<bool> exists = false;
-    std::array<std::atomic<double>, 4> values{};  // in the order of the table
+    std::array<std::atomic<double>, 5> values{};  // in the order of the table
   };
   std::array<PeerRow, kMaxNodes + 1> peers_{};
   std::array<std::array<std::atomic<std::uint64_t>, kCodes>, kAsked> answers_{};

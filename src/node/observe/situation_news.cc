@@ -2,6 +2,9 @@
 
 #include <spdlog/spdlog.h>
 
+#include <set>
+#include <utility>
+
 #include "base/system/log_context.h"
 
 namespace cairn::node {
@@ -27,8 +30,28 @@ bool SituationNews::Look(const api::ReplicaStatus& status, Micros now) {
   return true;
 }
 
+void SituationNews::LogStuckLinks(const api::StuckLinks& links) {
+  if (links == stuck_) {
+    return;
+  }
+  const std::set<NodeId> before = std::exchange(stuck_, links).Peers();
+  const std::set<NodeId> peers = links.Peers();
+  for (const NodeId peer : before) {
+    if (!peers.contains(peer)) {
+      const system::LogPeer about{peer};
+      spdlog::info("the link with node {} is no longer reported as stuck", peer);
+    }
+  }
+  if (!peers.empty()) {
+    const system::LogPeer about{OnlyNode(peers)};
+    said_ = api::Describe(links);  // The situation may be the same sentence.
+    spdlog::warn(said_);
+  }
+}
+
 void SituationNews::Log(const api::ReplicaStatus& status, bool is_recovering, Micros now) {
   using system::Emphasis;
+  LogStuckLinks(status.stuck);
   const system::LogPeer about{status.situation_peer};
   const bool is_settled = status.leader != 0 && status.decided > 0 && !is_recovering;
   if (Look(status, now)) {

@@ -51,6 +51,32 @@ TEST_F(ClientRequestsTest, AWriteWaitsForALeaderAndGoesToEachThatFollows) {
   EXPECT_TRUE(requests_.empty());
 }
 
+TEST_F(ClientRequestsTest, ARepeatedWriteGoesToEachLeaderOnceAndSharesItsAnswer) {
+  requests_.Follow(2, BallotOf(6, 2));
+  requests_.Submit(5, PutOf(kClient, 1));
+  requests_.Submit(6, PutOf(kClient, 1));
+  requests_.Submit(7, PutOf(kClient, 1, "another key"));
+  EXPECT_EQ(TakeWritesTo(2), (Tokens{5, 7}));
+  requests_.Follow(3, BallotOf(8, 3));
+  EXPECT_EQ(TakeWritesTo(3), (Tokens{5, 7}));
+  requests_.OnForwardAnswer({5, {Code::kOk, "", 4, "", 3}});
+  const auto answers = TakeAnswers();
+  EXPECT_EQ(answers.size(), 2U);
+  EXPECT_EQ(answers.at(6).slot, 4U);
+}
+
+TEST_F(ClientRequestsTest, ARepeatedWriteIsForwardedWhenTheFirstOneHasExpired) {
+  requests_.Follow(2, BallotOf(6, 2));
+  requests_.Submit(5, PutOf(kClient, 1));
+  node_->now += node_->options.timing.expire / 2;
+  requests_.Submit(6, PutOf(kClient, 1));
+  node_->now += node_->options.timing.expire / 2;
+  requests_.GiveUpWaiting();
+  EXPECT_EQ(TakeAnswers().at(5).code, Code::kUnknownOutcome);
+  requests_.Follow(2, BallotOf(6, 2));
+  EXPECT_EQ(TakeWritesTo(2), (Tokens{5, 6}));
+}
+
 TEST_F(ClientRequestsTest, AWrongRequestIsAnsweredAtOnce) {
   requests_.Submit(5, PutOf(kClient, 1, ""));
   requests_.Read(6, "", {});

@@ -29,9 +29,9 @@ TEST(WaitingDeathTest, ATokenNamesOneRequest) {
 TEST(WaitingDeathTest, ARequestIsAnsweredOnce) {
   Waiting waiting;
   waiting.Add(1, WaitingPut());
-  waiting.Remove(1);
+  waiting.Remove(1, 0);
   EXPECT_EQ(waiting.Find(1), nullptr);
-  EXPECT_DEATH(waiting.Remove(1), "once");
+  EXPECT_DEATH(waiting.Remove(1, 0), "once");
 }
 
 TEST(WaitingTest, CountsTheBytesThatWait) {
@@ -41,8 +41,8 @@ TEST(WaitingTest, CountsTheBytesThatWait) {
   EXPECT_GE(waiting.load().bytes(), 1500U);
   // Removing a request subtracts its original size, even if its bookkeeping has changed meanwhile.
   waiting.ParkAll(7);
-  waiting.Remove(1);
-  waiting.Remove(2);
+  waiting.Remove(1, 0);
+  waiting.Remove(2, 0);
   EXPECT_EQ(waiting.load().bytes(), 0U);
   EXPECT_EQ(waiting.size(), 0U);
 }
@@ -94,7 +94,7 @@ TEST(WaitingTest, WhoIsParkedOrOverdueIsRightAfterWhateverHappened) {
     } else if (what < 80) {
       waiting.TakeBack(any(), now);
     } else if (what < 99) {
-      waiting.Remove(any());
+      waiting.Remove(any(), 0);
     } else {
       waiting.ParkAll(now);
     }
@@ -119,7 +119,7 @@ TEST(WaitingTest, WhoIsParkedOrOverdueIsRightAfterWhateverHappened) {
     EXPECT_LE(waiting.Overdue(now, kPark, kExpire, 1).size(), 1U);
     if (chance() % 4 == 0) {
       for (const Token token : late) {
-        waiting.Remove(token);
+        waiting.Remove(token, 0);
       }
     }
   }

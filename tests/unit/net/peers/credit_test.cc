@@ -21,6 +21,16 @@ TEST(CreditTest, BytesAreUnreadUntilTheirEchoComes) {
   EXPECT_FALSE(credit.awaits_echo());
 }
 
+TEST(CreditTest, ATrackedFrameGetsItsOwnEchoWhateverFollowsIt) {
+  Credit credit;
+  credit.Sent(100, /*is_tracked=*/true);
+  const std::uint64_t offset = credit.Ask(0).value_or(0);
+  credit.Sent(kLargeFrame);
+  EXPECT_TRUE(credit.has_tracked_unread());
+  credit.Hear(offset, 0);
+  EXPECT_FALSE(credit.has_tracked_unread());
+}
+
 TEST(CreditTest, AFalseEchoGivesNoMoreThanWasAskedFor) {
   Credit credit;
   credit.Sent(kLargeFrame);

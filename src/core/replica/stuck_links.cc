@@ -1,0 +1,148 @@
+#include "core/replica/stuck_links.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/replica/lane.h"
+
+namespace cairn::replica {
+namespace {
+
+/// A node asks for this many tests within Timing::stuck.
+constexpr Micros kLinkTests = 5;
+
+bool HasNode(std::uint32_t mask, NodeId node) { return (mask >> node & 1U) != 0; }
+
+}  // namespace
+
+void StuckLinks::OnMessage(const Inbound& inbound) {
+  Incoming& in = incoming_.at(inbound.from);
+  if (in.is_stuck == in.is_told && SizeOf(inbound.message) > kLargeMessageBytes) {
+    in = {};  // A peer that reminds this node stops only when it has been told.
+  }
+  const auto* const beat = std::get_if<paxos::Heartbeat>(&inbound.message);
+  if (beat == nullptr || beat->behind_blocks) {
+    return;
+  }
+  Outgoing& out = outgoing_.at(inbound.from);
+  if (!beat->tests_links) {
+    in = {};
+    out = {};
+  } else if (HasNode(beat->stuck, core_.options.self)) {
+    out.reported_by = inbound.stamp.life;
+  } else if (out.reported_by == inbound.stamp.life) {
+    out.reported_by.reset();
+  }
+  if (beat->was_stuck && !in.is_stuck) {
+    in = {.wanted_test = core_.now, .is_stuck = true};
+  }
+}
+
+bool StuckLinks::IsAhead(const paxos::Heartbeat& beat) const {
+  return beat.decided > core_.log().decided() ||
+         (beat.leading &&
+          (beat.promised != core_.acceptor.accepted() || beat.tip > core_.acceptor.matched()));
+}
+
+void StuckLinks::Tick(const Arrivals& arrivals) {
+  const paxos::Timing& timing = core_.options.timing;
+  const Micros now = core_.now;
+  const Micros before = std::exchange(ticked_at_, now);
+  // The time in which this node itself was held up does not count.
+  const Micros step = std::min(now - before, timing.silence);
+  const std::tuple position(core_.acceptor.accepted(), core_.acceptor.matched(),
+                            core_.log().decided());
+  const bool has_advanced = std::exchange(position_, position) != position;
+  const auto is_arriving = [&](NodeId peer) { return arrivals.Since(peer, before) > before; };
+  for (const NodeId peer : core_.election.peers()) {
+    const paxos::Heartbeat* const last = core_.election.Last(peer);
+    if (last == nullptr || !last->tests_links) {
+      continue;
+    }
+    Incoming& in = incoming_.at(peer);
+    if (!in.is_stuck && !in.is_suspected && (has_advanced || !IsAhead(*last))) {
+      in = {};
+    } else if (is_arriving(in.is_stuck ? peer : Arrivals::kAnyPeer)) {
+      in.waited = 0;  // The last test may be that slow message, or wait behind it.
+    } else if (core_.election.Linked(peer, now) &&
+               core_.election.AgeOfLast(peer, now) < timing.stall) {
+      const Micros interval = timing.stuck / kLinkTests;
+      in.wanted_test = in.waited % interval + step >= interval ? now : in.wanted_test;
+      in.waited += step;
+      in.is_stuck = in.is_stuck || in.waited >= timing.stuck + core_.election.ToAndFrom(peer);
+    }
+  }
+}
+
+void StuckLinks::Tell(NodeId peer, paxos::Heartbeat* beat) {
+  beat->tests_links = true;
+  beat->stuck = 0;
+  for (const NodeId node : core_.election.peers()) {
+    beat->stuck |= incoming_.at(node).is_stuck ? 1U << node : 0U;
+  }
+  Incoming& in = incoming_.at(peer);
+  in.is_told = in.is_stuck;
+  beat->wanted_test = in.wanted_test;
+  const paxos::Heartbeat* const last = core_.election.Last(peer);
+  beat->was_stuck = IsStuck(core_.options.self, peer) && last != nullptr &&
+                    !HasNode(last->stuck, core_.options.self);
+}
+
+bool StuckLinks::TakeTestRequest(NodeId peer) {
+  const paxos::Heartbeat* const last = core_.election.Last(peer);
+  return last != nullptr && last->wanted_test != 0 &&
+         std::exchange(outgoing_.at(peer).sent_test, last->wanted_test) != last->wanted_test;
+}
+
+bool StuckLinks::IsStuck(NodeId from, NodeId to) const {
+  if (to == core_.options.self) {
+    return incoming_.at(from).is_stuck;
+  }
+  if (from == core_.options.self) {
+    return outgoing_.at(to).reported_by.has_value();
+  }
+  const paxos::Heartbeat* const last = core_.election.Last(to);
+  return last != nullptr && HasNode(last->stuck, from);
+}
+
+bool StuckLinks::ReachesQuorum() const {
+  return core_.HasQuorum(core_.members(),
+                         [this](NodeId node) { return !IsStuck(core_.options.self, node); });
+}
+
+bool StuckLinks::IsCutOff() const {
+  return (!ReachesQuorum() && core_.HasLinkedQuorum()) ||
+         IsStuck(core_.LeaderHint(), core_.options.self);
+}
+
+bool StuckLinks::MustGiveWay() const {
+  const auto could_lead = [this](NodeId node) {
+    const auto would_follow = [&](const Member& voter) {
+      return voter.id == node || (voter.id != core_.options.self &&
+                                  HasNode(core_.election.Last(node)->heard, voter.id) &&
+                                  !IsStuck(node, voter.id) && !IsStuck(voter.id, node));
+    };
+    return core_.IsThere(node) && core_.Votes(node) &&
+           paxos::HasQuorum(core_.members(), would_follow);
+  };
+  return !ReachesQuorum() && std::ranges::any_of(core_.election.peers(), could_lead);
+}
+
+api::StuckLinks StuckLinks::Report() const {
+  api::StuckLinks links{.node = core_.options.self};
+  for (const NodeId peer : core_.election.peers()) {
+    // A stuck link also delays heartbeats for seconds, whenever a medium-sized message precedes them.
+    if (core_.now - core_.election.HeardAt(peer) > core_.options.timing.patience) {
+      continue;
+    }
+    if (IsStuck(peer, links.node)) {
+      links.senders.push_back(peer);
+    }
+    if (IsStuck(links.node, peer)) {
+      links.receivers.push_back(peer);
+    }
+  }
+  return links;
+}
+
+}  // namespace cairn::replica

@@ -1,0 +1,75 @@
+#pragma once
+// Finds the links that carry heartbeats but no blocks, as links with a wrong MTU do (R8).
+//
+// A node suspects a link if the peer has blocks that the node lacks, and neither its log nor a slow message
+// makes progress; or if the peer has never answered a forwarded request. The node then asks the peer for a
+// test: a heartbeat that is padded to a large message. A test needs no disk space and no vote, so only the
+// network can fail it. If several tests in a row are lost, the link is stuck in that direction, and the
+// node's heartbeats report that until a large message arrives.
+//
+// Both ends remember a stuck link, and each reminds the other after a restart.
+//
+// This class only keeps the records; the replica acts.
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <tuple>
+
+#include "api/situation.h"
+#include "core/replica/core.h"
+#include "core/replica/transfer/arrivals.h"
+
+namespace cairn::replica {
+
+class StuckLinks {
+ public:
+  /// `core` is not owned.
+  explicit StuckLinks(const Core& core) : core_(core), ticked_at_(core.now) {}
+
+  void OnMessage(const Inbound& inbound);
+  /// Tests the link from the peer, even if the peer has no block that this node lacks.
+  void Suspect(NodeId peer) { incoming_.at(peer).is_suspected = true; }
+  void Tick(const Arrivals& arrivals);
+  /// Fills in the fields of a heartbeat that is about to be sent to the peer.
+  void Tell(NodeId peer, paxos::Heartbeat* beat);
+  /// Returns true once for each test that the peer has asked for.
+  [[nodiscard]] bool TakeTestRequest(NodeId peer);
+
+  /// Whether node `to` has reported that large messages of node `from` do not arrive.
+  [[nodiscard]] bool IsStuck(NodeId from, NodeId to) const;
+  /// Whether this node is linked with a quorum that its blocks can reach.
+  [[nodiscard]] bool ReachesQuorum() const;
+  /// Whether stuck links keep this node's blocks from a quorum, or the leader's blocks from this node.
+  [[nodiscard]] bool IsCutOff() const;
+  /// Whether a leader's blocks reach no quorum, while the other voters could go on without it.
+  [[nodiscard]] bool MustGiveWay() const;
+  /// The stuck links of this node. A peer that has been down for a while is left out.
+  [[nodiscard]] api::StuckLinks Report() const;
+
+ private:
+  /// The direction from a peer to this node.
+  struct Incoming {
+    Micros waited = 0;  // without progress, while the peer was able to send
+    std::uint64_t wanted_test = 0;
+    bool is_suspected = false;
+    bool is_stuck = false;
+    bool is_told = false;  // A heartbeat to the peer has reported `is_stuck`.
+  };
+  /// The direction from this node to a peer.
+  struct Outgoing {
+    std::uint64_t sent_test = 0;
+    std::optional<std::uint64_t> reported_by;  // the peer's process run that has found it stuck
+  };
+
+  /// Whether the sender of the heartbeat has blocks that this node should get.
+  [[nodiscard]] bool IsAhead(const paxos::Heartbeat& beat) const;
+
+  const Core& core_;
+  Micros ticked_at_;
+  std::tuple<Ballot, Slot, Slot> position_;  // of the log at the last tick
+  std::array<Incoming, kMaxNodes + 1> incoming_ = {};
+  std::array<Outgoing, kMaxNodes + 1> outgoing_ = {};
+};
+
+}  // namespace cairn::replica
