@@ -52,7 +52,7 @@ class StuckLinks(ProcessTest):
         wait_until("the metric of the alert names the link",
                    lambda: str(node_id) in self.stuck_peers(peer))
         wait_until(f"node {peer} is ready", lambda: self.is_ready(peer))
-        done = self.cluster.cairn("member", "lead", str(node_id), "--timeout", "10")
+        done = self.cluster.cairn("member", "lead", str(node_id), "--timeout", "5")
         self.assertEqual(done.code, 4, done)
         self.assertRegex(done.err, "do not arrive|not connected to the leader")
 

@@ -91,32 +91,6 @@ bool Settles(World& world, const Clients& clients) {
       20 * kSecond);
 }
 
-/// Heals everything, then waits for progress and for one chain everywhere (R8).
-std::optional<std::string> HealAndSettle(World& world, Doors& doors, const Clients& clients,
-                                         const Plan& plan) {
-  const Plan::Ending ending = plan.ending;
-  world.EndAllFaults();
-  doors.OpenAll();
-  if (!Serves(world, clients)) {
-    return Late(world, "R8: no progress within 20 s after everything was healed");
-  }
-  if (auto breach = ending == Plan::Ending::kUpgraded ? FinishUpgrade(&world) : std::nullopt) {
-    return breach;
-  }
-  if (!Settles(world, clients)) {
-    return Late(world, "R8: the nodes do not come to one chain within 20 s");
-  }
-  if (auto breach =
-          ending == Plan::Ending::kOutgrown ? OutgrowFirstVersion(&world) : std::nullopt) {
-    return breach;
-  }
-  if (auto breach = plan.changes_members ? FinishChanges(&world) : std::nullopt) {
-    return breach;
-  }
-  const bool prunes = plan.prunes && world.machine(world.ids().front()).version() >= kThirdVersion;
-  return prunes ? FinishPruning(&world, world.random().Chance(0.3)) : std::nullopt;
-}
-
 /// R8: the others replace a leader whose blocks do not arrive, and all reports end once its links are repaired.
 std::optional<std::string> ReplaceChokedLeader(World& world, const Clients& clients) {
   const auto is_new = [&](NodeId id) { return world.speaks(id) == kNewestVersion; };
@@ -144,6 +118,35 @@ std::optional<std::string> ReplaceChokedLeader(World& world, const Clients& clie
     return Late(world, "R8: the nodes do not recover within 20 s after a link was repaired");
   }
   return std::nullopt;
+}
+
+/// Heals everything, then waits for progress and for one chain everywhere (R8).
+std::optional<std::string> HealAndSettle(World& world, Doors& doors, const Clients& clients,
+                                         const Plan& plan) {
+  const Plan::Ending ending = plan.ending;
+  world.EndAllFaults();
+  doors.OpenAll();
+  if (!Serves(world, clients)) {
+    return Late(world, "R8: no progress within 20 s after everything was healed");
+  }
+  if (auto breach = ending == Plan::Ending::kUpgraded ? FinishUpgrade(&world) : std::nullopt) {
+    return breach;
+  }
+  if (!Settles(world, clients)) {
+    return Late(world, "R8: the nodes do not come to one chain within 20 s");
+  }
+  if (auto breach =
+          ending == Plan::Ending::kOutgrown ? OutgrowFirstVersion(&world) : std::nullopt) {
+    return breach;
+  }
+  if (auto breach = plan.changes_members ? FinishChanges(&world) : std::nullopt) {
+    return breach;
+  }
+  if (auto breach = plan.chokes_links ? ReplaceChokedLeader(world, clients) : std::nullopt) {
+    return breach;
+  }
+  const bool prunes = plan.prunes && world.machine(world.ids().front()).version() >= kThirdVersion;
+  return prunes ? FinishPruning(&world, world.random().Chance(0.3)) : std::nullopt;
 }
 
 /// The majorities that are tried alone: one, or if `each` is set, each one of a small cluster.
@@ -306,9 +309,6 @@ Report Run(const Plan& plan, std::ostream* trace) {
   }
   if (!report.failure) {
     report.failure = HealAndSettle(world, doors, clients, plan);
-  }
-  if (!report.failure && plan.chokes_links) {
-    report.failure = ReplaceChokedLeader(world, clients);
   }
   if (!report.failure && plan.all_start_damaged && CanAllStartDamaged(world)) {
     report.failure = AllStartDamaged(&world);
