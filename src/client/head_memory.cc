@@ -245,6 +245,7 @@ Result<std::string> HeadMemory::SetAside(const Known& known, Slot restored) cons
   const std::string path = PathOf(head.origin);
   if (!fs::exists(evidence, failed) || SizeOf(head.origin) == head.size) {
     fs::rename(path, evidence, failed);
+    system::SyncName(evidence);
   }
   if (failed) {
     return Unusable(path, "it can't be renamed: " + failed.message());

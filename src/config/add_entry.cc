@@ -9,6 +9,7 @@
 
 #include "base/common/return_if_error.h"
 #include "base/keys/node_name.h"
+#include "base/system/file.h"
 #include "base/text/text.h"
 #include "config/clients.h"
 #include "config/cluster_editor.h"
@@ -95,6 +96,7 @@ Result<PlannedEntry> WithKeyOfNode(const Cluster& file, NodeAddress node) {
     return PlannedEntry{std::move(node), false};
   }
   (void)::mkdir(path.parent_path().c_str(), 0700);  // SaveKeyFile reports a failure.
+  system::SyncName(path.parent_path());
   const keys::KeyFile key = keys::NewKeyFile("node" + std::to_string(node.id));
   node.key = key.link.public_key;
   const Status saved = keys::SaveKeyFile(path, key);

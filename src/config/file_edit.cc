@@ -83,7 +83,11 @@ Result<std::string> ReadText(const std::string& path) {
 
 Status CreateText(const std::string& path, const std::string& text, mode_t mode) {
   const system::FileError error = system::CreateFile(path, text, mode);
-  return error.number == 0 ? Status::Ok() : DiscardUnwritten(error);
+  if (error.number != 0) {
+    return DiscardUnwritten(error);
+  }
+  system::SyncName(path);
+  return Status::Ok();
 }
 
 std::string DraftName(const std::string& path) {

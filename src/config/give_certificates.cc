@@ -13,6 +13,7 @@
 #include "base/keys/authority.h"
 #include "base/keys/node_name.h"
 #include "base/system/clock.h"
+#include "base/system/file.h"
 #include "base/text/text.h"
 #include "config/cluster.h"
 #include "config/cluster_editor.h"
@@ -233,6 +234,7 @@ class Certifier {
     const bool is_new_folder = ::mkdir(folder_.c_str(), 0755) == 0;
     if (is_new_folder) {
       (void)::chmod(folder_.c_str(), 0755);
+      system::SyncName(folder_);
     }
     Status status;
     std::vector<std::string> written;

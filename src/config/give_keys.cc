@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/keys/key_file.h"
+#include "base/system/file.h"
 #include "base/text/lines.h"
 #include "config/cluster.h"
 #include "config/file_edit.h"
@@ -107,6 +108,7 @@ Result<GivenKeys> GiveKeys(const std::string& cluster_file) {
   }
   fs::create_directory(folder, error);
   fs::permissions(folder, fs::perms::owner_all, error);
+  system::SyncName(folder);
   std::size_t saved = 0;
   Status status = Status::Ok();
   for (; saved < files.size() && status.ok(); ++saved) {

@@ -3,7 +3,7 @@
 //
 // A file is the plain row of its level's hashes, 32 bytes each: no header, no index. File 0 has whole
 // tiles of 256 hashes only. What follows them is in memory, and comes from the ledger after a start.
-// Nothing is synced, because all of it can be made again. Tiles that the cluster has dropped
+// This class syncs nothing, because all of it can be made again. Tiles that the cluster has dropped
 // (core/chain/kept_tiles.h) are holes in the files, which take no space.
 //
 // This class has no lock and no thread (history_store.h has both).

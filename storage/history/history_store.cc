@@ -206,6 +206,9 @@ void HistoryStore::Run() {
     pause = busy ? Clock::now() - began : Clock::duration(kEvery);
   }
   WriteTiles();
+  if (const Status synced = SyncFiles(path_); !synced.ok()) {
+    Complain("the history for proofs may be rebuilt after a power loss: " + synced.message());
+  }
 }
 
 bool HistoryStore::Pause(Clock::duration time) {
@@ -278,6 +281,8 @@ Status HistoryStore::CopyTiles(const CheckpointFile& base) {
     return status.ok();
   });
   status = status.ok() ? read : status;
+  // A power loss must not leave the new lengths without the tiles: their zeros would count as damage.
+  status = status.ok() ? SyncFiles(path_) : status;
   status = status.ok() ? emptied->Lengthen(size) : status;
   Result<HistoryFiles> copied = status.ok() ? HistoryFiles::Open(path_, size) : status;
   if (copied.ok()) {

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <charconv>
 #include <chrono>
+#include <filesystem>
 #include <iterator>
 #include <string_view>
 #include <utility>
@@ -38,6 +39,21 @@ bool HasSnapshotBefore(rocksdb::DB* db, std::uint64_t sequence) {
   db->GetIntProperty(rocksdb::DB::Properties::kNumSnapshots, &count);
   db->GetIntProperty(rocksdb::DB::Properties::kOldestSnapshotSequence, &oldest);
   return count > 0 && oldest < sequence;
+}
+
+/// Makes the deletions durable in all folders of the data directory that have held values.
+Status SyncFoldersWithValues(const std::string& state) {
+  const std::filesystem::path directory = std::filesystem::path(state).parent_path();
+  for (const char* const name : {"state", "versions", "ledger", "checkpoints", "."}) {
+    const std::string folder = directory / name;
+    // A folder may be missing, or be deleted meanwhile. The last sync covers that.
+    if (Status synced = SyncDirectory(folder); !synced.ok()) {
+      if (const Result<bool> exists = Exists(folder); !exists.ok() || exists.value()) {
+        return synced;
+      }
+    }
+  }
+  return Status::Ok();
 }
 
 }  // namespace
@@ -129,6 +145,8 @@ bool StateEraser::RunStep(Micros now) {
     }
     case Step::kOldFiles:
       return goal_ != Goal::kErase || DeleteOldFiles();
+    case Step::kFolders:
+      return goal_ != Goal::kErase || SyncFolders();
     case Step::kDone:
     case Step::kFailed:
       break;
@@ -181,6 +199,21 @@ bool StateEraser::DeleteOldFiles() {
   }
   if (!old_files_.empty()) {
     deleter_.Post([this, db] { DeleteUnusedFiles(db, stop_).PermitUncheckedError(); });
+    return false;
+  }
+  return true;
+}
+
+bool StateEraser::SyncFolders() {
+  if (!sync_.valid()) {
+    sync_ = std::async(std::launch::async, SyncFoldersWithValues, state_->impl_->path);
+  }
+  if (sync_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
+    return false;
+  }
+  if (const Status synced = sync_.get(); !synced.ok()) {
+    obstacle_ = synced.message();
+    step_ = Step::kFailed;
     return false;
   }
   Record();

@@ -9,6 +9,7 @@
 //   3 on a thread: compact all tables
 //   4 on a thread: move the large values out of their files, if any of these has garbage
 //   5 on a thread: have RocksDB delete the old files, which a reader can delay
+//   6 on a thread: sync the node's folders, so that no power loss brings a deleted file back
 //
 // An empty file `erased-SLOT` in the state's folder then records the base, so that a start does not repeat
 // the work. The file is not synced: if it is lost, the node erases again.
@@ -71,6 +72,7 @@ class StateEraser {
     kTables,
     kLargeValues,
     kOldFiles,
+    kFolders,
     kDone,
     kFailed
   };
@@ -82,6 +84,8 @@ class StateEraser {
   bool Compact(bool moves_large_values);
   /// Starts or polls step 5, and returns true when it has ended.
   bool DeleteOldFiles();
+  /// Starts or polls step 6, and returns true when it has succeeded.
+  bool SyncFolders();
   void Record() const;
 
   State* const state_;
@@ -99,6 +103,7 @@ class StateEraser {
   std::atomic<bool> cancel_ = false;  // Ends only the compaction.
   // Declared last, so that their threads end first.
   std::future<std::string> compaction_;  // Yields the error.
+  std::future<Status> sync_;
   system::Worker deleter_;
 };
 

@@ -89,6 +89,11 @@ def forget_names(data, notes, folder, copy=None):
             (changed / path.name).unlink()
 
 
+def durable_names(directory, notes):
+    """The names that the directory had at its last sync."""
+    return set(_synced_names(directory, notes).values())
+
+
 def _synced_names(directory, notes):
     """Inode -> name. A kill may leave the end of an older note behind the last line."""
     note = _note_of(directory, notes)

@@ -2,6 +2,7 @@
 
 import random
 
+from harness import power_loss
 from harness.case import ProcessTest, report_of
 from harness.cluster import wait_until
 
@@ -62,6 +63,22 @@ class Erasure(ProcessTest):
             self.assertEqual(cluster.get(key), value)
         cluster.stop()
         cluster.verify_all()
+
+    def test_no_power_loss_brings_a_file_with_a_pruned_value_back(self):
+        cluster = self.cluster = self.make_cluster(1)
+        cluster.wrap_of = power_loss.wrap
+        node = cluster.form()[1]
+        secrets = [self.put("small", SMALL), self.put("large", LARGE)]
+        self.restart()
+        files = {path for secret in secrets for path in files_with(node, secret)}
+        self.assertLessEqual({"state", "ledger"}, {path.parent.name for path in files})
+        self.ok("del", "small")
+        self.ok("del", "large")
+        self.ok("prune", "--yes")
+        node.kill()
+        notes = power_loss.notes_of(node)
+        self.assertEqual([path for path in files if path.parent.exists()
+                          and path.name in power_loss.durable_names(path.parent, notes)], [])
 
     def test_small_values_are_gone_from_all_files(self):
         self.assert_erases(3, SMALL)

@@ -85,6 +85,40 @@ class PowerLossTool(unittest.TestCase):
         self.assertEqual(sorted(map(str, _files(data))), ["known/before", "known/stays"])
 
 
+class SyncedFiles(ProcessTest):
+    def test_the_history_is_synced_at_a_clean_stop_and_after_its_copy_from_a_checkpoint(self):
+        cluster = self.make_cluster(1)
+        cluster.wrap_of = power_loss.wrap
+        node = cluster.form()[1]
+        history, notes = node.data / "history", power_loss.notes_of(node)
+        shell = Shell(cluster, 1)
+        for number in range(260):  # The file takes whole tiles of 256 blocks.
+            shell.ask(f"put k {number}")
+        shell.close()
+        self.assertEqual(cluster.cairn("prune", "--yes").code, 0)
+        node.stop()
+        self.assertEqual(power_loss.lose(history, notes), {})
+
+        (history / "0").unlink()
+        node.start()
+        self.assertEqual(cluster.cairn("head").code, 0)
+        node.kill()
+        self.assertGreater((history / "0").stat().st_size, 0)
+        self.assertEqual(power_loss.lose(history, notes), {})
+
+    def test_the_names_of_new_keys_and_certificates_are_synced(self):
+        cluster = self.make_cluster(1)
+        folder, notes = cluster.directory / "new", cluster.directory / "notes"
+        config = ("--config", folder / "cluster.toml")
+        for words in (("init", folder, "--nodes", "1"), ("keys", "init", *config),
+                      ("keys", "certs", *config),
+                      ("keys", "new", "app", "--out", folder / "keys/app.key")):
+            done = cluster.cairn(*words, wrap=power_loss.preload(notes))
+            self.assertEqual(done.code, 0, done)
+        for path in (folder, *folder.rglob("*")):
+            self.assertIn(path.name, power_loss.durable_names(path.parent, notes))
+
+
 class PowerLoss(ProcessTest):
     def assert_tools_read_it(self, cluster, acknowledged, recover):
         """What a power loss left is what verify and recover read, and they change nothing of it."""

@@ -208,6 +208,7 @@ Status SaveKeyFile(const std::string& path, const KeyFile& keys) {
     ::unlink(path.c_str());
     return Status::Other("can't write the key file " + path + ": " + std::strerror(error));
   }
+  system::SyncName(path);
   return Status::Ok();
 }
 

@@ -92,6 +92,12 @@ FileError SyncDirectory(const std::string& path) {
   return {};
 }
 
+void SyncName(const std::string& path) {
+  std::error_code ignored;
+  const std::filesystem::path whole = std::filesystem::canonical(path, ignored);
+  (void)SyncDirectory(whole.parent_path().string());
+}
+
 FileError CreateFile(const std::string& path, std::string_view content,
                      std::optional<mode_t> mode) {
   const FileDescriptor file(

@@ -52,6 +52,8 @@ struct FileError {
 [[nodiscard]] int WriteAt(int descriptor, std::string_view bytes, std::size_t offset);
 /// Makes the names in a directory durable. Succeeds on file systems that can't, such as some network shares.
 [[nodiscard]] FileError SyncDirectory(const std::string& path);
+/// Makes the name of a new or renamed file or folder durable, if this user can open the folder around it.
+void SyncName(const std::string& path);
 /// Creates, writes and syncs a new file. `mode` overrides the umask; without it, only the owner has access.
 [[nodiscard]] FileError CreateFile(const std::string& path, std::string_view content,
                                    std::optional<mode_t> mode);

@@ -35,6 +35,7 @@ std::error_code CreateDirectoriesForOwner(const std::string& path) {
   for (const std::filesystem::path& name : std::filesystem::path(path)) {
     if (folder /= name; !error && std::filesystem::create_directory(folder, error)) {
       GiveToFolderOwner(folder);
+      SyncName(folder);
     }
   }
   return error;

@@ -148,6 +148,7 @@ Status MakeInitFolder(const std::string& path, mode_t mode, std::vector<std::str
   if (std::filesystem::create_directories(path, error)) {
     made->push_back(path);
     (void)::chmod(path.c_str(), mode);
+    system::SyncName(path);
   }
   return error ? storage::SystemError("create", path, error.value()) : Status::Ok();
 }
@@ -163,9 +164,6 @@ Status WriteInitFiles(const InitPlan& plan, std::vector<std::string>* made) {
     if (status.ok()) {
       made->push_back(path);
     }
-  }
-  if (status.ok() && !plan.key_files.empty()) {
-    status = storage::SyncDirectory(plan.folder + "/keys");
   }
   if (!status.ok()) {
     return status;

@@ -77,7 +77,8 @@ void Acquaintance::Keep(const Hash& formed) const {
   }
   const std::string text = formed.Hex() + "\nblock 1 of the cluster that " + cluster_.path +
                            " leads to; remove this file if that cluster was recreated\n";
-  const bool whole = ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size());
+  // An empty file after a power loss would turn the check off for good.
+  const bool whole = system::WriteAt(file, text, 0) == 0 && ::fsync(file) == 0;
   ::close(file);
   if (whole) {
     system::GiveToFolderOwner(draft);
@@ -86,6 +87,7 @@ void Acquaintance::Keep(const Hash& formed) const {
     if (ignored && !fs::exists(path_, ignored)) {
       fs::rename(draft, path_, ignored);  // The file system has no hard links.
     }
+    system::SyncName(path_);
   }
   fs::remove(draft, ignored);
 }
