@@ -80,7 +80,8 @@ def cairn_from(file, size=1):
     """The etcd port of a follower, if there is one. Without a file the cluster is empty."""
     with contextlib.closing(Cluster(size, etcd=True, prefix="cairn-etcd-snapshot-")) as cluster:
         if file:
-            done = cluster.cairn("import", file, "--out", cluster.directory / "imported")
+            done = cluster.cairn("import", file, "--out", cluster.directory / "imported",
+                                 "--bump-revision", "0")
             assert done.code == 0, done
             cluster.take_directories(cluster.directory / "imported")
         cluster.form()

@@ -62,7 +62,7 @@ class Restore(_RestoreCase):
             self.assertEqual((cluster.get("kept"), cluster.get("w")), (b"1", None))
             lost, token = token, cluster.put("w", "new")["revision"]
             self.assertEqual(token, made["new_revision"] + 1)
-            self.assertTrue(lost < token < 2**53, (lost, token))
+            self.assertTrue(lost < token < 10**14, (lost, token))
             read = cluster.cairn("get", "w", "--at", str(lost), "--json")
             self.assertEqual(read.json["error"], "compacted", read)
             self.assertIn("the cluster was restored", read.json["message"])
@@ -218,9 +218,6 @@ class RestoreOptions(ProcessTest):
         cluster, bump = self.cluster, ("--bump-revision", "1000")
         self.rebuild("restore", self.backup)
         terms, revision = [self.term()], self.bad["revision"]
-        cluster.kill()
-        refused = cluster.cairn(*self.recover, *bump, "--out", self.out)
-        self.assertEqual((refused.code, "Leave the option out" in refused.err), (2, True), refused)
         for words in (("restore", self.backup, "--at", str(self.good["slot"])), self.recover):
             self.rebuild(*words, *bump)
             terms.append(self.term())
@@ -234,6 +231,27 @@ class RestoreOptions(ProcessTest):
         cluster.leader()
         terms.append(self.term())
         self.assertEqual(terms, sorted(set(terms)))
+
+    def test_revisions_of_16_digits_stay_that_long_and_never_fall(self):
+        revisions, terms = [1_700_000_000_000_000], []
+        made = self.rebuild("restore", self.backup, "--bump-revision", str(revisions[0]), "--json")
+        backup = (self.backup.with_name("long"), "--accept-recovery", made.json["accept_recovery"])
+        self.ok("backup", *backup)
+        export = self.ok("export").out
+        for words in (("restore", *backup), self.recover, ("import", "-"), self.recover):
+            self.rebuild(*words, stdin=export)
+            revisions.append(self.cluster.put("k", "new")["revision"])
+            terms.append(self.term())
+        self.assertEqual((revisions, terms), (sorted(set(revisions)), sorted(set(terms))))
+
+    def test_restores_recoveries_and_imports_in_any_order_give_rising_revisions_of_14_digits(self):
+        export = self.ok("export").out
+        revisions = [self.cluster.put("k", "lost")["revision"]]
+        for words in (("import", "-"), ("restore", self.backup), self.recover, ("import", "-")):
+            self.rebuild(*words, stdin=export)
+            revisions.append(self.cluster.put("k", "lost")["revision"])
+        self.assertEqual(revisions, sorted(set(revisions)))
+        self.assertLess(revisions[-1], 10**14)
 
     def test_new_directories_stay_at_version_4_until_the_upgrade(self):
         export = self.ok("export").out

@@ -60,7 +60,7 @@ class SnapshotImport(ProcessTest):
 
     def test_a_snapshot_of_3_4_gives_what_etcd_had(self):
         snapshot, state = sample("3.4")
-        done = self.run_import(snapshot)
+        done = self.run_import(snapshot, "--bump-revision", "0")
         self.start(done)
         self.assertEqual(state_of(self.port), state)
         self.assert_past_begins_at(state["revision"])

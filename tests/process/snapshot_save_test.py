@@ -28,7 +28,8 @@ class SnapshotSave(ProcessTest):
 
     def imported_state(self):
         other = self.make_cluster(1, name="other", etcd=True)
-        done = other.cairn("import", self.file, "--out", other.directory / "imported")
+        done = other.cairn("import", self.file, "--out", other.directory / "imported",
+                           "--bump-revision", "0")
         self.assertEqual((done.code, done.err), (0, ""), done)
         other.take_directories(other.directory / "imported")
         other.start()

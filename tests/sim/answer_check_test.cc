@@ -105,7 +105,9 @@ class TwoErasTest : public AnswerCheckTest {
     closing.members = Founders({1});
     closing.nodes = closing.members.all;
     closing.keys = {{1, {7, {}}}};
-    chain_.back() = chain::SealClosing(*chain_.front(), closing, 1000).value();
+    chain_.back() = chain::SealClosing(*chain_.front(), closing,
+                                       chain::kRevisionEpoch + 1000 * chain::kRevisionTick)
+                        .value();
     Put(3, "new");
     AddEra({.begin = 100, .closing = 2});
   }

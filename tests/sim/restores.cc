@@ -234,7 +234,7 @@ void Restores::Rebuild(const Kept& kept, Random& dice) {
                         .members = fold.members(),
                         .signers = fold.signers(),
                         .doubted = kept.doubted};
-  wanted.skipped = fold.skips().all().empty() ? 0 : fold.skips().all().back().to;
+  wanted.highest = fold.revision();
   std::vector<Disk> disks;
   std::vector<NodeId> go_on;
   const double share = dice.Chance(0.3) ? 0 : 0.7;

@@ -28,9 +28,8 @@ struct ImportWords {
   std::string file;
   std::string config;
   std::string out;
-  Revision margin = 0;
+  std::optional<Revision> margin;
   ClusterVersion version = kNewestVersion;
-  bool skip = false;
   bool json = false;
 };
 
@@ -57,7 +56,7 @@ Result<offline::Imported> ImportFile(const ImportWords& words, const config::Clu
   Result<offline::Imported> made =
       offline::Import(input->source.get(),
                       {words.out, config::ParametersOf(cluster), config::TableEntriesOf(cluster),
-                       words.skip, system::WallNow, fault, progress, words.margin, words.version});
+                       system::WallNow, fault, progress, words.margin, words.version});
   *remarks = input->remarks != nullptr ? Remarks(*input->remarks) : std::nullopt;
   return made;
 }
@@ -157,7 +156,7 @@ std::string ImportedText(const offline::Imported& made, const config::Cluster& c
               ? fmt::format(
                     "- The next write gets revision {}. If the source has taken writes "
                     "since the file was made,\n  it has given out that revision too: then import "
-                    "again with --skip.\n",
+                    "again without --bump-revision.\n",
                     counts.revision + 1)
           : made.new_revision == made.compacted
               ? fmt::format("- The next write gets revision {}.\n", made.new_revision + 1)
@@ -199,10 +198,12 @@ void AddImport(CLI::App* app, int* exit_code, const Streams& streams) {
       ->type_name("DIR")
       ->check(NotEmpty("name a new or empty directory"))
       ->required();
-  CLI::Option* skip = verb->add_flag(
-      "--skip", words->skip,
-      "continue above all revisions that the source may have issued since the file was made");
-  verb->add_option("--bump-revision", words->margin, "add N to the revision of the source")
+  CLI::Option* skip = verb->add_flag("--skip")->description(
+      "continue above all revisions that the source may have issued "
+      "since the file was made (default)");
+  verb->add_option("--bump-revision", words->margin,
+                   "add N to the revision of the source instead of using the clock; N must cover "
+                   "its later writes")
       ->type_name("N")
       ->check(CLI::Range(Revision{0}, offline::kGreatestImportedNumber).description(""))
       ->excludes(skip);

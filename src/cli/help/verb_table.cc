@@ -132,7 +132,7 @@ constexpr std::string_view kVerbExamples[] = {
     "cairn restore full.backup --out restored --at-time 2026-05-01T12:00:00Z",
     "cairn export >keys.jsonl",
     "cairn import keys.jsonl --out imported",
-    "cairn import etcd.snapshot --out imported --bump-revision 1000000000",
+    "cairn import etcd.snapshot --out imported",
     "cairn recover data/node1 data/node2 --out recovered",
 
     "cairn receipt --of color -o color.proof",

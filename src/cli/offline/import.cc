@@ -29,9 +29,8 @@ class ImportRun {
 
   Status Fill(const std::string& place, const std::string& partial) {
     Status status = Sort();
-    status = status.ok() ? AddMargin() : status;
     wall_ = options_.wall();
-    status = status.ok() && options_.skips ? CheckClockForSkip() : status;
+    status = status.ok() ? ChooseRevision() : status;
     status = status.ok() ? CheckRoom(made_.counts.bytes, options_.cluster.nodes.size(), partial)
                          : status;
     NewDirectories directories(blocks_.front(), options_.cluster, options_.cluster.nodes, partial);
@@ -69,23 +68,21 @@ class ImportRun {
     return counts.status();
   }
 
-  Status AddMargin() {
+  Status ChooseRevision() {
     const Revision room = kGreatestImportedNumber - made_.counts.revision;
     if (options_.margin > room) {
       return Status::Usage("the source has revision " + std::to_string(made_.counts.revision) +
                            ", so --bump-revision can add " + std::to_string(room) + " at most");
     }
-    made_.compacted = made_.counts.revision + options_.margin;
-    return Status::Ok();
-  }
-
-  [[nodiscard]] Status CheckClockForSkip() const {
-    return wall_ > made_.compacted
-               ? chain::CheckSkip(wall_, 0)
-               : Status::Usage("the clock of this machine is behind revision " +
-                               std::to_string(made_.compacted) +
-                               ". --skip takes the new revisions from the clock, in microseconds, "
-                               "so they could repeat old ones. Set the clock.");
+    made_.compacted = made_.counts.revision + options_.margin.value_or(0);
+    if (options_.margin) {
+      return Status::Ok();
+    }
+    const Result<Revision> revision = chain::RevisionFromClock(wall_, made_.compacted);
+    if (revision.ok()) {
+      skip_ = revision.value();
+    }
+    return revision.status();
   }
 
   const Block& Seal(std::vector<Request> requests) {
@@ -145,8 +142,8 @@ class ImportRun {
     std::vector<Request> requests = {
         PruneRequest({kImportSlot, made_.digest, made_.compacted, /*imported=*/true}),
         MakeIdentifyRequest(0, directories->nodes())};
-    if (options_.skips) {
-      requests.push_back(SkipRequest(wall_));
+    if (skip_) {
+      requests.push_back(SkipRequest(*skip_));
     }
     made_.cluster_key = chain::OriginOf(Seal(std::move(requests)).hash);
     directories->Close(blocks_.back());
@@ -163,6 +160,7 @@ class ImportRun {
   std::vector<BlockPtr> blocks_;  // by slot
   std::unique_ptr<ScratchState> scratch_;
   Micros wall_ = 0;
+  std::optional<Revision> skip_;
   Imported made_;
 };
 

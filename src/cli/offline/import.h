@@ -3,7 +3,7 @@
 //
 //   1   kForm, kVersion, kMembers
 //   2   kCheckpoint. Its file has the given keys and leases, and is the base of all nodes
-//   3   kPrune, marked as imported; kIdentify; kSkip, if it was asked for
+//   3   kPrune, marked as imported; kIdentify; kSkip, unless a margin is given
 //
 // No replay of blocks 1 and 2 gives that state, so no node ever replays them. Block 3 has the file's
 // digest and names the first signers, so the cluster key vouches for what was imported. With kSkip,
@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,13 +31,12 @@ using ImportProgress =
 struct ImportOptions {
   std::string out = {};
   chain::GenesisParameters cluster = {};
-  std::vector<Member> nodes = {};  ///< The nodes of `cluster` as voters, with their addresses.
-  /// Moves the revision to the time of day, above all that the source has given out since.
-  bool skips = false;
+  std::vector<Member> nodes = {};     ///< The nodes of `cluster` as voters, with their addresses.
   std::function<Micros()> wall = {};  ///< The time of day.
   ImportRows::Fault fault = {};
   ImportProgress progress = {};
-  Revision margin = 0;                      ///< Is added to the revision of the source.
+  /// Is added to the revision of the source. Without a margin, the revision skips to one from the clock.
+  std::optional<Revision> margin = {};
   ClusterVersion version = kNewestVersion;  ///< Of the new cluster; at least kFourthVersion.
 };
 

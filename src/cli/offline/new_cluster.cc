@@ -69,11 +69,9 @@ class ChainCopy {
       return status;
     }
     chain::Closing plan = PlanClosing();
-    const std::vector<kv::Skip>& skips = machine().skips().all();
-    plan.skipped = std::max(skipped_, skips.empty() ? 0 : skips.back().to);
-    if (options_.bump) {
-      plan.bumped = std::max(machine().revision(), plan.skipped) + dropped_writes_ + *options_.bump;
-    }
+    plan.highest = std::max(machine().revision(), skipped_) + dropped_writes_;
+    plan.bump = options_.bump;
+    made_.is_bumped = options_.bump.has_value();
     made_.chain_ahead = read_->header.time - std::min(read_->header.time, wall);
     const Result<BlockPtr> closing = chain::SealClosing(*kept_, plan, wall);
     if (!closing.ok()) {

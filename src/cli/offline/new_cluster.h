@@ -64,6 +64,7 @@ struct NewCluster {
   Micros time = 0;                             ///< Of the last block that was kept.
   Revision revision = 0;                       ///< Of the store after that block,
   Revision new_revision = 0;                   ///< and after the closing block.
+  bool is_bumped = false;                      ///< The new revision does not come from the clock.
   Slot last_read = 0;                          ///< The last slot of the old chain.
   Micros chain_ahead = 0;  ///< How far the time of that slot is ahead of this machine's clock.
   Slot base = 0;           ///< Of the new directories.

@@ -6,7 +6,6 @@
 
 #include "base/common/roster.h"
 #include "base/text/text.h"
-#include "core/chain/closing.h"
 #include "core/chain/recovery.h"
 
 namespace cairn::offline {
@@ -85,8 +84,7 @@ std::string ConsequencesText(const NewCluster& made) {
       "- Revisions continue from {2}, {4}. A read or a watch\n"
       "  at a lost revision gets `compacted`, and its client must read the keys again.\n",
       tip, made.revision, made.new_revision, made.version,
-      made.new_revision < chain::kEarliestClock ? "which must be above all lost ones"
-                                                : "so none is issued twice");
+      made.is_bumped ? "which must be above all lost ones" : "so none is issued twice");
   if (made.recoveries.empty()) {
     return text;
   }

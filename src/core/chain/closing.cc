@@ -12,22 +12,47 @@ namespace {
 
 /// Half of what a double holds exactly: the other half is left for writes. The clock reaches it in 2112.
 constexpr Micros kLatestSkip = Micros{1} << 52;
+/// The first revision with 15 digits.
+constexpr Revision kFirstLongRevision = 100'000'000'000'000;
+
+Result<Revision> BumpRevision(const Closing& closing, Revision bump) {
+  // The term then comes from the closing block, which pruning keeps only if it names signers.
+  if (closing.signers.last == 0) {
+    return Status::Usage("--bump-revision needs a chain with a cluster key. Leave the option out.");
+  }
+  if (closing.highest + bump > kLatestSkip) {
+    return Status::Usage("--bump-revision would give revision " +
+                         std::to_string(closing.highest + bump) +
+                         ", which is too large for JSON. Pass a smaller number.");
+  }
+  return closing.highest + bump;
+}
 
 }  // namespace
 
-Status CheckSkip(Micros wall, Revision skipped) {
-  if (wall <= skipped) {
+Result<Revision> RevisionFromClock(Micros wall, Revision highest) {
+  if (wall < kRevisionEpoch || wall >= kLatestSkip) {
     return Status::Usage(
-        "the clock of this machine is " + std::to_string((skipped - wall) / kSecond + 1) +
-        " s behind that of an earlier restore. The new revisions are taken from the clock, so they "
-        "could repeat old ones. Set the clock. If the earlier clock was the wrong one, wait that "
-        "long, or run this command with a clock that is as far ahead as that one was.");
+        "the clock of this machine shows a time before 2026 or after 2111, and the new revisions "
+        "are "
+        "taken from it. Set the clock.");
   }
-  return wall < kLatestSkip
-             ? Status::Ok()
-             : Status::Usage(
-                   "the clock of this machine is past the year 2111, and the new revisions are "
-                   "taken from it. Set the clock.");
+  const bool is_long = highest >= kFirstLongRevision;
+  const Revision revision = is_long ? wall : (wall - kRevisionEpoch) / kRevisionTick;
+  if (revision > highest) {
+    return revision;
+  }
+  const Revision per_second = is_long ? kSecond : kSecond / kRevisionTick;
+  return Status::Usage(
+      "the new revisions are taken from the clock of this machine, which is " +
+      std::to_string((highest - revision) / per_second + 1) + " s behind revision " +
+      std::to_string(highest) +
+      ", so they could repeat old ones. Set the clock. If it is right, pass --bump-revision with a "
+      "number above that of the lost writes.");
+}
+
+Micros TimeOfRevision(Revision revision) {
+  return revision >= kEarliestClock ? revision : kRevisionEpoch + revision * kRevisionTick;
 }
 
 Status CheckClock(Micros wall, Slot slot, Micros time) {
@@ -55,16 +80,11 @@ Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros w
   if (Status clock = CheckClock(wall, last.slot(), last.header.time); !clock.ok()) {
     return clock;
   }
-  if (Status skip = CheckSkip(wall, closing.skipped); !skip.ok()) {
-    return skip;
-  }
-  if (closing.bumped >= kEarliestClock) {
-    return Status::Usage("--bump-revision would give revision " + std::to_string(*closing.bumped) +
-                         ", which is as long as one from the clock. Leave the option out.");
-  }
-  // The term then comes from this block, which pruning keeps only if it names signers.
-  if (closing.bumped && closing.signers.last == 0) {
-    return Status::Usage("--bump-revision needs a chain with a cluster key. Leave the option out.");
+  const Micros time = wall - wall % kRevisionTick;  // TimeOfRevision gives exactly this.
+  const Result<Revision> revision = closing.bump ? BumpRevision(closing, *closing.bump)
+                                                 : RevisionFromClock(time, closing.highest);
+  if (!revision.ok()) {
+    return revision.status();
   }
   const Members& before = closing.members;
   const Members after{.all = EntriesAt(last.slot() + 1, before, closing.nodes, closing.keys)};
@@ -87,8 +107,8 @@ Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros w
   if (closing.prune) {
     requests.push_back(*closing.prune);
   }
-  requests.push_back(SkipRequest(closing.bumped.value_or(wall), closing.doubted));
-  return Seal(last.slot() + 1, last.hash, std::max(wall, last.header.time + 1),
+  requests.push_back(SkipRequest(revision.value(), closing.doubted));
+  return Seal(last.slot() + 1, last.hash, std::max(time, last.header.time + 1),
               std::move(requests));
 }
 

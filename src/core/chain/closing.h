@@ -8,8 +8,8 @@
 //   kIdentify   the voters' new keys for heads. Nobody vouches for them (recovery.h), so a verifier must name
 //               this block. It is left out if the chain names no signers yet.
 //   kPrune      only if the kept chain has a base and ends before the record that names the base's digest
-//   kSkip       moves the revision to the time of day in microseconds. No cluster makes a revision in a
-//               microsecond, so that is above all revisions that any lost history has given out.
+//   kSkip       moves the revision to one that the clock gives (RevisionFromClock), which is above all
+//               revisions that a lost history has issued.
 //
 // The block's time is the time of day, or just after the last block's if a wrong clock has left the chain in
 // the future. Revisions do not depend on block times.
@@ -29,9 +29,18 @@ namespace cairn::chain {
 /// The start of 2020. No cluster is older, and a clock that shows an earlier time has not been set.
 inline constexpr Micros kEarliestClock = 1'577'836'800 * kSecond;
 
-/// Usage if the time of day `wall` can't give new revisions: it is not above `skipped`, the target of an
-/// earlier skip, or it is too large for JSON.
-[[nodiscard]] Status CheckSkip(Micros wall, Revision skipped);
+/// New revisions count ticks of 10 microseconds since the start of 2026. They fit until 2057 into 14 digits,
+/// which is all that Lua's JSON keeps. They are new unless a lost history has averaged more than one revision
+/// per tick since its own skip.
+inline constexpr Micros kRevisionEpoch = 1'767'225'600 * kSecond;
+inline constexpr Micros kRevisionTick = 10;
+
+/// Returns the target of a skip at the time of day `wall`. `highest` is the highest revision that is known to
+/// have been issued; if it has more than 14 digits, the target counts microseconds since 1970. Returns kUsage
+/// if the target would not be above `highest`, or too large for JSON.
+[[nodiscard]] Result<Revision> RevisionFromClock(Micros wall, Revision highest);
+/// The inverse of RevisionFromClock.
+[[nodiscard]] Micros TimeOfRevision(Revision revision);
 /// Usage if the clock is behind `time`, which is that of the block at `slot`, and evidently not set.
 [[nodiscard]] Status CheckClock(Micros wall, Slot slot, Micros time);
 
@@ -50,11 +59,11 @@ struct Closing {
   Signers keys = {};  ///< The new incarnation and key of each; only those of voters are named.
   Slot doubted = 0;   ///< See SkipRequest.
   std::optional<Request> prune = std::nullopt;
-  Revision skipped = 0;  ///< The target of the last skip in the old chain, or 0.
-  /// The new revision, in place of the time of day. It must be below kEarliestClock.
-  std::optional<Revision> bumped = std::nullopt;
+  Revision highest = 0;  ///< No revision of the old chain is higher, even among its dropped blocks.
+  /// If set, the new revision is this far above `highest`, and does not come from the clock.
+  std::optional<Revision> bump = std::nullopt;
 };
-/// The block above `last`. Errors: those of CheckClock and CheckSkip; kUsage if `bumped` can't be used.
+/// The block above `last`. Errors: those of CheckClock and RevisionFromClock; kUsage if `bump` can't be used.
 [[nodiscard]] Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros wall);
 
 /// The revision to which a closing block skips; empty for any other block.

@@ -42,22 +42,24 @@ void DoorFacts::ReadImportTime() {
   }
 }
 
-void DoorFacts::ReadBumpTime() {
+void DoorFacts::ReadClosingTime() {
   const std::vector<kv::Skip>& skips = durable_->machine->skips().all();
-  if (skips.empty() || skips.back().to >= chain::kEarliestClock ||
-      skips.back().slot == bump_slot_) {
+  if (skips.empty() || skips.back().slot == closing_slot_) {
     return;
   }
-  if (const Result<BlockPtr> closing = durable_->ledger->Read(skips.back().slot); closing.ok()) {
-    bump_slot_ = skips.back().slot;
-    bump_time_ = closing.value()->header.time;
+  // Pruning drops the block only if it names no signers, and then the revision has come from the clock.
+  const Result<BlockPtr> closing = durable_->ledger->Read(skips.back().slot);
+  if (closing.ok() || closing.status().code() == Code::kCompacted) {
+    closing_slot_ = skips.back().slot;
+    closing_time_ =
+        closing.ok() ? closing.value()->header.time : chain::TimeOfRevision(skips.back().to);
   }
 }
 
 Micros DoorFacts::StartOfEra() const {
   const std::vector<kv::Skip>& skips = durable_->machine->skips().all();
   return std::max<Micros>(
-      {import_time_.value_or(0), bump_time_, skips.empty() ? 0 : skips.back().to});
+      {import_time_.value_or(0), closing_time_, skips.empty() ? 0 : skips.back().to});
 }
 
 bool DoorFacts::Update(bool leaving, Micros now) {
@@ -66,7 +68,7 @@ bool DoorFacts::Update(bool leaving, Micros now) {
     next_poll_ = now + kLeaderPollInterval;
     TrackLeader(replica_->Report(), now, &facts_);
     ReadImportTime();
-    ReadBumpTime();
+    ReadClosingTime();
   }
   const kv::StateMachine& machine = *durable_->machine;
   const Member* const own = machine.members().Find(durable_->directory.identity().node);

@@ -28,15 +28,15 @@ class DoorFacts {
   /// so this time is added to the round. No cluster holds an election per microsecond.
   [[nodiscard]] Micros StartOfEra() const;
   void ReadImportTime();
-  /// After --bump-revision, the new revision is not a time, so this reads the time of the closing block.
-  void ReadBumpTime();
+  /// Reads the time of the last closing block.
+  void ReadClosingTime();
 
   const replica::Replica* replica_;
   const DurableState* durable_;
   door::NodeFacts facts_;
   std::optional<Micros> import_time_;  // 0: the cluster was not imported; empty: not known yet
-  Slot bump_slot_ = 0;
-  Micros bump_time_ = 0;
+  Slot closing_slot_ = 0;
+  Micros closing_time_ = 0;
   Micros next_poll_ = 0;
 };
 

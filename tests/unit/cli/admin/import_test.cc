@@ -36,7 +36,7 @@ TEST_F(ImportVerb, FaultsGoToStandardErrorAlsoWithJson) {
 }
 
 TEST_F(ImportVerb, ItSaysWhatWasMadeAndHowToStartIt) {
-  EXPECT_EQ(Import(offline::testing::kSampleExport, ""), 0) << err_;
+  EXPECT_EQ(Import(offline::testing::kSampleExport, " --bump-revision 0"), 0) << err_;
   EXPECT_TRUE(out_.starts_with("imported 3 keys and 2 leases at revision 90: ")) << out_;
   EXPECT_NE(out_.find("cairn server 1 --data " + directory_.Sub("new/node1")), std::string::npos);
   EXPECT_NE(out_.find("The next write gets revision 91"), std::string::npos) << out_;

@@ -18,7 +18,7 @@ namespace {
 
 class BackupChainTest : public ::testing::Test {
  protected:
-  static constexpr Micros kRestoredAt = 9'000'000;
+  static constexpr Micros kRestoredAt = 1'767'225'690 * kSecond;  // 90 s into 2026
 
   Result<NewCluster> Restore(const std::vector<std::string>& files, const RestorePoint& point = {},
                              Micros wall = kRestoredAt, const std::string& name = "stage") {
@@ -52,7 +52,7 @@ TEST_F(BackupChainTest, ASeriesBecomesDirectoriesThatVerify) {
   EXPECT_EQ(made->decision->header.parent, stage_.At(19).hash);
   EXPECT_EQ(made->cluster_key, stage_.trusted().cluster_key);
   EXPECT_EQ(made->revision, 18U);
-  EXPECT_EQ(made->new_revision, kRestoredAt);
+  EXPECT_EQ(made->new_revision, 9'000'000U);
   ASSERT_EQ(made->recoveries.size(), 1U);
   EXPECT_EQ(made->recoveries[0], std::pair(Slot{20}, made->decision->hash));
   for (const NewDirectory& directory : made->directories) {

@@ -14,7 +14,7 @@
 namespace cairn::offline {
 namespace {
 
-constexpr Micros kImportTime = 5'000'000;
+constexpr Micros kImportTime = 1'767'225'650 * kSecond;  // 50 s into 2026
 
 class ImportTest : public ::testing::Test {
  protected:
@@ -23,10 +23,10 @@ class ImportTest : public ::testing::Test {
     return Import(&source, {out_,
                             {"alpha", {1, 2, 3}, kMaxSessions},
                             Founders({1, 2, 3}).all,
-                            skips,
                             [wall] { return wall; },
                             [](const std::string&) {},
-                            [](std::string_view, std::uint64_t, std::uint64_t) {}});
+                            [](std::string_view, std::uint64_t, std::uint64_t) {},
+                            skips ? std::nullopt : std::optional<Revision>(0)});
   }
   /// Every directory verifies, and has the base.
   static void ExpectSound(const Imported& made, bool has_era) {
@@ -58,7 +58,7 @@ TEST_F(ImportTest, AllNodesStandOnTheGivenState) {
 TEST_F(ImportTest, ASkipMovesTheRevisionToTheClockAndBeginsAnEra) {
   const Result<Imported> made = ImportText(testing::ExportOf({}), true);
   ASSERT_TRUE(made.ok()) << made.status().message();
-  EXPECT_EQ(made->new_revision, kImportTime);
+  EXPECT_EQ(made->new_revision, 5'000'000U);
   ExpectSound(made.value(), true);
 }
 

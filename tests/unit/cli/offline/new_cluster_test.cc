@@ -16,7 +16,7 @@ namespace {
 
 using testing::SurvivorTest;
 
-constexpr Micros kNow = 5'000'000;
+constexpr Micros kNow = 1'767'225'650 * kSecond;  // 50 s into 2026
 
 class RebuildTest : public SurvivorTest {
  protected:
@@ -102,7 +102,7 @@ TEST_F(RebuildTest, TheMembersAreThoseAtTheEndOfTheKeptChain) {
   for (const char* name : {"first", "second"}) {  // The second survivor has a state.
     const std::string survivor = name[0] == 'f' ? Path(1) : out_ + "/node4";
     out_ = dir_.Sub(name);
-    const auto made = RebuildFrom({survivor}, name[0] == 'f' ? kNow : 2 * kNow);
+    const auto made = RebuildFrom({survivor}, name[0] == 'f' ? kNow : kNow + kSecond);
     ASSERT_TRUE(made.ok()) << made.status().message();
     const std::vector<Member> table = MembersOf(made->decision->requests.at(2)).value().all;
     ASSERT_EQ(IdsOfNodes(table), (std::vector<NodeId>{1, 2, 4}));
@@ -143,9 +143,9 @@ TEST_F(RebuildTest, TheSkipCountsTheBlocksThatNoSurvivorKnowsAsDecided) {
   const auto made = RebuildFrom({Path(1), Path(2)});
   ASSERT_TRUE(made.ok()) << made.status().message();
   Slot doubted = 0;
-  EXPECT_EQ(SkipOf(made->decision->requests.back(), &doubted), kNow);
+  EXPECT_EQ(SkipOf(made->decision->requests.back(), &doubted), 5'000'000U);
   EXPECT_EQ(doubted, 2U);
-  EXPECT_EQ(NewClusterJson(made.value())["new_revision"], kNow);
+  EXPECT_EQ(NewClusterJson(made.value())["new_revision"], 5'000'000U);
   EXPECT_NE(ConsequencesText(made.value()).find("continue from 5000000"), std::string::npos);
 }
 

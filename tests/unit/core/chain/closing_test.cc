@@ -10,6 +10,7 @@ namespace cairn::chain {
 namespace {
 
 constexpr Micros kLastKept = 1'800'000'000 * kSecond;
+constexpr Revision kTicksOfLastKept = 3'277'440'000'000;
 
 BlockPtr LastKept() { return Seal(7, Hash{{1}}, kLastKept, {VersionRequest(kSecondVersion)}); }
 Signers NewNodes() { return {{1, {11, {{1, 2}}}}, {2, {12, {{3, 4}}}}}; }
@@ -24,16 +25,16 @@ Closing OfTheSameNodes(Slot listed) {
 }
 
 TEST(Closing, NamesVersionIncarnationsKeysAndTheTimeAsRevision) {
-  const BlockPtr block = SealClosing(*LastKept(), OfTheSameNodes(2), kLastKept + 5).value();
+  const BlockPtr block = SealClosing(*LastKept(), OfTheSameNodes(2), kLastKept + 50).value();
   EXPECT_TRUE(VerifyLink(*LastKept(), *block).ok());
   ASSERT_EQ(block->requests.size(), 4U);
   EXPECT_EQ(VersionOf(block->requests[0]), kSecondVersion);
   EXPECT_EQ(IncarnationsIn(*block), (Incarnations{{1, 11}, {2, 12}}));
   EXPECT_EQ(DecodeSigners(block->requests[2].value).value(), (SignerList{2, NewNodes()}));
   Slot doubted = 0;
-  EXPECT_EQ(SkipOf(block->requests[3], &doubted), kLastKept + 5);
+  EXPECT_EQ(SkipOf(block->requests[3], &doubted), kTicksOfLastKept + 5);
   EXPECT_EQ(doubted, 3U);
-  EXPECT_EQ(SkipIn(*block), kLastKept + 5);
+  EXPECT_EQ(SkipIn(*block), kTicksOfLastKept + 5);
   EXPECT_EQ(SkipIn(*LastKept()), std::nullopt);
 }
 
@@ -81,7 +82,7 @@ TEST(Closing, ATableGetsNewAddressesAndEndsAnOpenChange) {
 
 TEST(Closing, RefusesAClockThatCouldRepeatRevisionsOrExceedJson) {
   Closing closing = OfTheSameNodes(2);
-  closing.skipped = kLastKept;
+  closing.highest = kTicksOfLastKept;
   for (const Micros wall : {kSecond, kLastKept - 9 * kSecond, kLastKept, Micros{1} << 53}) {
     const Result<BlockPtr> block = SealClosing(*LastKept(), closing, wall);
     EXPECT_EQ(block.status().code(), Code::kUsage);
@@ -89,25 +90,35 @@ TEST(Closing, RefusesAClockThatCouldRepeatRevisionsOrExceedJson) {
   }
 }
 
-TEST(Closing, ABumpedRevisionMustBeShortAndNeedsSigners) {
+TEST(Closing, RevisionsHaveFourteenDigitsUntil2057AndLongerOnesNeverFall) {
+  constexpr Micros kStartOf2057 = 2'745'532'800 * kSecond;
+  EXPECT_EQ(std::to_string(RevisionFromClock(kStartOf2057, 1).value()).size(), 14U);
+  EXPECT_EQ(RevisionFromClock(kLastKept, kLastKept - 1).value(), kLastKept);
+  EXPECT_EQ(RevisionFromClock(kLastKept, kLastKept).status().code(), Code::kUsage);
+  EXPECT_EQ(TimeOfRevision(kLastKept), kLastKept);
+  EXPECT_EQ(RevisionFromClock(kRevisionEpoch - 1, 1).status().code(), Code::kUsage);
+}
+
+TEST(Closing, ABumpedRevisionMustFitJsonAndNeedsSigners) {
   Closing closing = OfTheSameNodes(2);
-  const auto seal = [&closing] { return SealClosing(*LastKept(), closing, kLastKept + 5); };
-  closing.bumped = kEarliestClock;
+  const auto seal = [&closing] { return SealClosing(*LastKept(), closing, kLastKept + 50); };
+  closing.highest = 7;
+  closing.bump = Revision{1} << 52;
   EXPECT_EQ(seal().status().code(), Code::kUsage);
-  closing.bumped = 1000;
-  EXPECT_EQ(SkipIn(*seal().value()), 1000U);
-  EXPECT_EQ(seal().value()->header.time, kLastKept + 5);
+  closing.bump = 1000;
+  EXPECT_EQ(SkipIn(*seal().value()), 1007U);
+  EXPECT_EQ(seal().value()->header.time, kLastKept + 50);
   closing.signers = {};
   EXPECT_EQ(seal().status().code(), Code::kUsage);
 }
 
-constexpr Micros kOneYear = Micros{365} * 86'400 * kSecond;
+constexpr Micros kOneDay = 86'400 * kSecond;
 
 TEST(Closing, AChainInTheFutureIsClosedWithRevisionsFromTheClock) {
-  const Micros wall = kLastKept - kOneYear;
+  const Micros wall = kLastKept - kOneDay;
   const BlockPtr block = SealClosing(*LastKept(), OfTheSameNodes(2), wall).value();
   EXPECT_EQ(block->header.time, kLastKept + 1);
-  EXPECT_EQ(SkipIn(*block), wall);
+  EXPECT_EQ(TimeOfRevision(SkipIn(*block).value()), wall);
 }
 
 }  // namespace
