@@ -4,7 +4,12 @@
 
 namespace cairn::api {
 
-std::string DescribeOutcome(Code code) {
+std::string DescribeOutcome(Code code, std::optional<Op> op) {
+  if (code == Code::kTooLarge && op == Op::kLease) {
+    return "no lease was granted: the store may have " + std::to_string(kMaxLeases) +
+           " leases, and one client's key half of them; revoke leases, or attach several keys to "
+           "one lease";
+  }
   switch (code) {
     case Code::kNotFound:
       return "there is no such key";
@@ -20,9 +25,8 @@ std::string DescribeOutcome(Code code) {
     case Code::kTooLarge:
       return "nothing was applied: the ranges of a transaction may have " +
              std::to_string(kMaxTxnKeys) + " keys of " + std::to_string(kMaxTxnBytes >> 20) +
-             " MiB to compare, and the store " + std::to_string(kMaxLeases) +
-             " leases, of which one client's key may have one half; until `cairn upgrade`, keys to "
-             "delete count, too, and a lease may have " +
+             " MiB to compare; until `cairn upgrade`, keys to delete count, too, and a lease may "
+             "have " +
              std::to_string(kMaxLeaseKeys) + " keys";
     case Code::kUnknownOutcome:
       return "the cluster no longer remembers this client's session: the request may or may not "

@@ -2,8 +2,10 @@
 // The answer to a client's operation.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
+#include "base/common/block.h"
 #include "base/common/status.h"
 #include "base/common/types.h"
 
@@ -24,7 +26,9 @@ enum class ChangeRefusal : std::uint8_t {
   kNoQuorumLeft = 8,
   kReadmissionDue = 9,
   kBehind = 10,
-  kLast = kBehind,
+  // With Code::kUsage.
+  kNoClusterKey = 11,  ///< In the cluster file of a voter.
+  kLast = kNoClusterKey,
 };
 
 /// The answer to a request, whatever its outcome.
@@ -53,6 +57,6 @@ struct Answer {
 }
 
 /// The outcome of a request, as words for a person; empty for kOk. `code` comes from the state.
-[[nodiscard]] std::string DescribeOutcome(Code code);
+[[nodiscard]] std::string DescribeOutcome(Code code, std::optional<Op> op = std::nullopt);
 
 }  // namespace cairn::api

@@ -3,6 +3,7 @@
 // it can be sent twice. Any node takes it and forwards it to the leader.
 
 #include <cstdint>
+#include <string_view>
 
 #include "base/common/members.h"
 #include "base/common/retention.h"
@@ -10,6 +11,11 @@
 #include "base/common/version.h"
 
 namespace cairn::api {
+
+/// The next step for a node whose cluster file lacks the cluster key.
+inline constexpr std::string_view kLoadClusterKey =
+    "copy a cluster file with the key there (`cairn member list --toml` prints one), and run "
+    "`cairn keys reload`";
 
 /// The reply is an Answer. If the wanted state holds, its value is a sentence that says so.
 struct ManageCall {

@@ -154,7 +154,9 @@ enum class NoteCode : std::uint8_t {
   // Other conditions.
   kLostProofs = 10,
   kErasing = 11,  ///< Pruned values are being erased. The list of files changes with the progress.
-  kLeftovers = 12,  ///< Some files may keep pruned values.
+  kLeftovers = 12,         ///< Some files may keep pruned values.
+  kNoClusterKey = 17,      ///< A joining node gets no vote, because of this voter's cluster file.
+  kCheckpointFailed = 18,  ///< The node could not write the pending checkpoint.
   kStatesDiffer = 20,
 };
 

@@ -7,6 +7,7 @@
 
 #include "api/readiness.h"
 #include "base/text/text.h"
+#include "client/obstacle.h"
 
 namespace cairn::client {
 namespace {
@@ -176,6 +177,12 @@ class FollowedChange {
                   : member.role == MemberRole::kJoining ? " is joining"
                                                         : " is a learner");
     }
+    // A node that runs elsewhere is the predecessor of the awaited node.
+    const std::string obstacle =
+        RunsAtItsAddress(member) ? FindObstacle(reports_, member.id, true) : "";
+    if (obstacle_.HasLasted(obstacle, Now())) {
+      return Unfinished(obstacle);
+    }
     Tell(step);
     return std::nullopt;
   }
@@ -197,6 +204,13 @@ class FollowedChange {
     return is_there || is_down || Now() >= recorded_at_ + kRelinkTime;
   }
 
+  [[nodiscard]] bool RunsAtItsAddress(const Member& member) const {
+    const api::StatusReport* const own = ReportOf(reports_, member.id);
+    return own != nullptr && own->listens.host == member.address.host &&
+           own->listens.client_port == member.address.client_port &&
+           own->listens.peer_port == member.address.peer_port;
+  }
+
   /// What the node's arrival waits for; empty if it is there.
   [[nodiscard]] std::string StepOf(const MemberState& state) const {
     const Member& member = state.member;
@@ -206,9 +220,7 @@ class FollowedChange {
       return is_open ? name_ + " has its vote; the change waits for " + roll_.waits : "";
     }
     const MemberAddress& address = member.address;
-    const bool runs_there = own != nullptr && own->listens.host == address.host &&
-                            own->listens.client_port == address.client_port &&
-                            own->listens.peer_port == address.peer_port;
+    const bool runs_there = RunsAtItsAddress(member);
     // The leader may still count a predecessor that has just stopped, or that runs elsewhere.
     const bool is_successor =
         member.incarnation != replaced_life_ ||
@@ -223,11 +235,6 @@ class FollowedChange {
     if (state.counts && !runs_there) {
       return "the old " + name_ + " is still running: stop it, and start the new one at " +
              HostAndPort(address.host, address.client_port);
-    }
-    if (!state.connected && runs_there && own->replica.removed != 0) {
-      return name_ +
-             " runs on the directory from before its removal: stop it, and start it with an empty "
-             "one";
     }
     if (!state.connected) {
       return runs_there ? name_ + " is running; waiting for the leader to reach it at " +
@@ -292,6 +299,7 @@ class FollowedChange {
   bool recorded_ = false;              // roll_ shows the order
   std::vector<NodeReport> reports_;
   Roll roll_;
+  ObstacleTimer obstacle_;
   std::string told_;
   Micros next_news_ = 0;
 };

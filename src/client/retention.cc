@@ -6,6 +6,7 @@
 
 #include "base/text/duration.h"
 #include "base/text/text.h"
+#include "client/roll.h"
 
 namespace cairn::client {
 namespace {
@@ -42,6 +43,21 @@ OperationResult Unconfirmed(OperationResult result, const std::string& next_step
                      "; " + next_step;
   }
   return result;
+}
+
+/// Returns one voter's reason if so many have failed to write a checkpoint above `slot` that no majority is left.
+std::string WhyNoCheckpoint(const std::vector<NodeReport>& reports, Slot slot) {
+  const Members table = TakeRoll(reports).table;
+  std::size_t left = table.CountVoters();
+  for (const NodeReport& node : reports) {
+    if (node.report && node.report->replica.pending > slot && table.HasVoter(node.node) &&
+        node.report->coded_notes.contains(api::NoteCode::kCheckpointFailed) &&
+        --left < QuorumOf(table.CountVoters())) {
+      return "node " + std::to_string(node.node) + " " +
+             node.report->coded_notes.at(api::NoteCode::kCheckpointFailed);
+    }
+  }
+  return "";
 }
 
 std::string CheckpointProgress(const std::vector<NodeReport>& reports) {
@@ -195,6 +211,10 @@ OperationResult Prune(Client& client, Micros patience, const PruneProgress& prog
     // The first look may fall into an election.
     if (without_majority > 1 || environment.now() - began >= patience) {
       return Unconfirmed(std::move(result), "it is safe to repeat the command");
+    }
+    if (const std::string why = WhyNoCheckpoint(reports, call.slot); !why.empty()) {
+      return Failed(Code::kUnknownOutcome,
+                    why + " The cluster keeps trying, and it is safe to repeat the command");
     }
     progress(CheckpointProgress(reports));
     environment.sleep(kPruningPoll);

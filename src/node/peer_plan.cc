@@ -92,13 +92,26 @@ void CompareEntry(const Members& members, const Member& member, const Member& li
                         members.IsUntouched(id) ? "" : ", and both are admitted", advice));
 }
 
-/// Whether an empty directory with this file would get another genesis block than the cluster's.
-bool LacksClusterKey(const Members& members, const config::Cluster& file) {
+}  // namespace
+
+bool PreventsRejoining(const Members& members, const config::Cluster& file) {
   return file.cluster_key.empty() && config::HasChanged(members) &&
          config::ParametersOf(file).nodes != config::FoundersOf(members);
 }
 
-}  // namespace
+Status CheckFormsNoSecondCluster(const Members& members, const config::Cluster& file, NodeId self) {
+  const auto named = static_cast<std::size_t>(std::ranges::count_if(
+      file.nodes, [&](const config::NodeAddress& node) { return members.HasVoter(node.id); }));
+  if (!file.cluster_key.empty() || !config::HasChanged(members) || !members.HasVoter(self) ||
+      named >= QuorumOf(members.CountVoters())) {
+    return Status::Ok();
+  }
+  return Status::Usage(fmt::format(
+      "{} has no cluster key and names only {} of the {} voters, so node {} could form a second "
+      "cluster after a disk loss: replace the file by what `cairn member list --toml` prints, or "
+      "write the cluster key into it as `key` below [cluster]",
+      file.path, named, members.CountVoters(), self));
+}
 
 bool HasItsPlace(const Members& members, NodeId self, Incarnation incarnation) {
   const Member* const own = members.Find(self);
@@ -198,7 +211,7 @@ std::vector<std::string> DifferencesOf(const Members& members, const config::Clu
           id, id));
     }
   }
-  if (LacksClusterKey(members, file)) {
+  if (PreventsRejoining(members, file)) {
     sentences.push_back(fmt::format(
         "the cluster file had no cluster key when this node read it, so the node can't rejoin if "
         "it loses its data directory: {}",

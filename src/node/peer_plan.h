@@ -33,6 +33,14 @@ struct PeerPlan {
 [[nodiscard]] std::map<keys::PublicKey, NodeId> NodeKeysOf(const Members& members,
                                                            const config::Cluster& file);
 
+/// Whether an empty directory with this file would get another genesis block than the cluster's.
+[[nodiscard]] bool PreventsRejoining(const Members& members, const config::Cluster& file);
+
+/// Returns kUsage if the file has no cluster key and names only a minority of the voters. After a disk loss,
+/// its nodes would form a second cluster beside the running one.
+[[nodiscard]] Status CheckFormsNoSecondCluster(const Members& members, const config::Cluster& file,
+                                               NodeId self);
+
 /// A sentence for each difference, with what to do; none while the chain has no table.
 [[nodiscard]] std::vector<std::string> DifferencesOf(const Members& members,
                                                      const config::Cluster& file, NodeId self);

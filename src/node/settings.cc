@@ -1,5 +1,6 @@
 #include "node/settings.h"
 
+#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
@@ -7,6 +8,8 @@
 #include <tuple>
 #include <utility>
 
+#include "api/manage.h"
+#include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
@@ -124,6 +127,7 @@ Settings::Settings(config::Cluster cluster, const DurableState* memory, net::Pee
 void Settings::Follow(bool new_clients) {
   const replica::Contacts& contacts = replica_->contacts();
   followed_ = contacts.number;
+  replica_->SetLacksClusterKey(LacksClusterKey());
   PeerPlan plan = PlanPeers(contacts, cluster_, identity().node, identity().incarnation);
   peers_->SetPeers(std::move(plan.peers), std::move(plan.former));
   // New callers end the streams of the page, so the door gets them only if they are new.
@@ -169,13 +173,40 @@ void Settings::Describe(api::StatusReport* report) const {
   }
   report->clients = clients_;
   report->differences = DifferencesOf(replica_->members(), cluster_, identity().node);
-  const std::string& of_chain = replica_->heads().origin();
-  if (!cluster_.cluster_key.empty() && !of_chain.empty() && cluster_.cluster_key != of_chain) {
+  if (HasWrongKey(cluster_)) {
     report->differences.push_back(
         "the cluster file has the cluster key " + cluster_.cluster_key +
-        ", and this node's blocks have " + of_chain +
+        ", and this node's blocks have " + replica_->heads().origin() +
         ": correct the file, or stop the node if it is in the wrong cluster");
   }
+  const Members& members = replica_->members();
+  const auto joining = std::ranges::find(members.all, MemberRole::kJoining, &Member::role);
+  if (joining != members.all.end() && members.HasVoter(identity().node) && LacksClusterKey()) {
+    report->AddNote(api::NoteCode::kNoClusterKey,
+                    fmt::format("node {} gets no vote while the cluster file of node {} lacks the "
+                                "cluster key: {}",
+                                joining->id, identity().node, api::kLoadClusterKey));
+  }
+}
+
+bool Settings::HasWrongKey(const config::Cluster& cluster) const {
+  const std::string& of_chain = replica_->heads().origin();
+  return !cluster.cluster_key.empty() && !of_chain.empty() && cluster.cluster_key != of_chain;
+}
+
+Status Settings::CheckClusterKey(const config::Cluster& cluster) const {
+  const Members& members = replica_->members();
+  const auto is_unsafe = [&](const config::Cluster& file) {
+    return HasWrongKey(file) || PreventsRejoining(members, file) ||
+           !CheckFormsNoSecondCluster(members, file, identity().node).ok();
+  };
+  // A node that already runs with such a file must still be able to revoke a client.
+  return is_unsafe(cluster) && !is_unsafe(cluster_)
+             ? Status::Usage(fmt::format(
+                   "without the cluster key, node {} could not rejoin after a disk loss: write key "
+                   "= \"{}\" below [cluster] in {}; nothing was reloaded",
+                   identity().node, replica_->heads().origin(), cluster.path))
+             : Status::Ok();
 }
 
 Result<api::FaultDone> Settings::Reload() {
@@ -217,6 +248,7 @@ Status Settings::CheckChanges(const config::Cluster& cluster) const {
           "remove` takes a node out; nothing was reloaded");
     }
   }
+  CAIRN_RETURN_IF_ERROR(CheckClusterKey(cluster));
   return config::CheckListen(cluster, self, cluster_.listen);
 }
 

@@ -44,7 +44,7 @@ class Settings {
       Follow(followed_ == 0);
     }
   }
-  /// Sets `listens` and `differences`.
+  /// Sets `listens` and `differences`, and adds the notes about the cluster file.
   void Describe(api::StatusReport* report) const;
   /// See Node::Reload.
   Result<api::FaultDone> Reload();
@@ -58,6 +58,12 @@ class Settings {
   void SayIfItRunsElsewhere();
   /// Usage if the file has a change that a running node can't follow.
   [[nodiscard]] Status CheckChanges(const config::Cluster& cluster) const;
+  /// Usage if this node could no longer rejoin with the file after a disk loss.
+  [[nodiscard]] Status CheckClusterKey(const config::Cluster& cluster) const;
+  [[nodiscard]] bool HasWrongKey(const config::Cluster& cluster) const;
+  [[nodiscard]] bool LacksClusterKey() const {
+    return cluster_.cluster_key.empty() || HasWrongKey(cluster_);
+  }
   Result<std::string> TakeFile(const config::Cluster& cluster);
   /// Takes over nodes and clients. Returns whether another node came, went or moved.
   bool TakeNodes(const config::Cluster& cluster);

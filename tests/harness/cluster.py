@@ -319,12 +319,16 @@ class Cluster:
 
     def pin_key(self):
         """Writes the key of the running cluster into the file: from now on an empty directory joins
-        that cluster, and forms none."""
+        that cluster, and forms none. The running nodes reload the file, so new nodes get a vote."""
         text = self.config.read_text("utf-8")
         if not re.search(r"(?m)^key = ", _tables(text)["cluster"]):
             done = self.cairn("key", "--timeout", str(PATIENCE // 2))
             assert done.code == 0, done
             self._rewrite(text.replace("[cluster]\n", f'[cluster]\nkey = "{done.text.strip()}"\n', 1))
+            for node in self.nodes.values():
+                if node.running and "listens on" in node.log():
+                    node.signal(signal.SIGHUP)
+            self.status()  # A node takes the signal before it answers.
 
     def enlist(self, node_id=None):
         """Puts a new machine into the file, and pins the key. The node has new ports, an empty

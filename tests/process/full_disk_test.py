@@ -1,10 +1,11 @@
 """Disks without room: a full leader makes way, writes are refused with a reason where a majority is
 full, reads go on, and all is well when there is room again."""
 
+import os
 import unittest
 
 from harness.case import ProcessTest
-from harness.cluster import wait_until
+from harness.cluster import clean_environment, run_cairn, wait_until
 from harness.etcd_port import EtcdPort, b64
 from harness.load import Shell, Writer, unique_puts
 from harness.small_disk import MIB, RESERVE, ROOM, Forbidden, SmallDisk, enter_namespace
@@ -15,6 +16,36 @@ def setUpModule():
         enter_namespace()
     except Forbidden as reason:
         raise unittest.SkipTest(f"no small disks here: {reason}") from None
+
+
+class WaitsOnAFullDisk(ProcessTest):
+    def small_disk(self, path):
+        disk = SmallDisk(path, 200)
+        self.addCleanup(disk.unmount)
+        return disk.path
+
+    def assert_asks_for_space(self, done, code, node_id=1):
+        self.assertEqual(done.code, code, done)
+        self.assertRegex(done.err, f"disk of node {node_id} is full: .* {ROOM // MIB} MiB of free")
+        self.assertNotIn("timed out", done.err)
+
+    def test_dev_and_crashtest_say_how_much_space_they_need(self):
+        cluster = self.make_cluster(1)
+        folder = self.small_disk(cluster.directory / "small")
+        environment = clean_environment(CAIRN_CONFIG=cluster.config, TMPDIR=folder)
+        started = run_cairn("dev", folder / "dev", "--background", "--nodes", "1", "--free-ports",
+                            "--owner", str(os.getpid()), environment=environment)
+        self.assert_asks_for_space(started, 4)
+        tested = run_cairn("crashtest", "--", "true", environment=environment)
+        self.assert_asks_for_space(tested, 1)
+        self.assertIn("TMPDIR", tested.err)
+
+    def test_member_add_and_wait_end_when_the_new_node_has_no_space(self):
+        cluster = self.make_cluster(1).form()
+        self.small_disk(cluster.enlist(2).data)
+        cluster.start(2)
+        self.assert_asks_for_space(cluster.cairn("member", "add", "2"), 5, node_id=2)
+        self.assert_asks_for_space(cluster.cairn("wait", "--caught-up", "2"), 3, node_id=2)
 
 
 class _FullDiskCase(ProcessTest):

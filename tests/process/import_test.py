@@ -11,6 +11,7 @@ from harness.cluster import PROGRAM, clean_environment, run_cairn, wait_until
 from process.inputs_test import commented_forms
 
 REVISION = 5000
+SAME_REVISION = ("--bump-revision", "0")
 LEASE, SHORT_LEASE = "00000000000000ab", "00000000000000cd"
 
 
@@ -93,7 +94,7 @@ class Import(_ImportCase):
             self.assertEqual(done.code, 0, done)
         exported = source.cairn("export")
         self.assertEqual(exported.lines[-1], {"end": 4})
-        made = self.start_from(exported.out)
+        made = self.start_from(exported.out, *SAME_REVISION)
         self.assertEqual((made["keys"], made["leases"]), (4, 2))
         self.assertEqual(self.ok("export").out, exported.out)
 
@@ -101,7 +102,7 @@ class Import(_ImportCase):
         cluster = self.cluster
         short = [{"lease": SHORT_LEASE, "ttl": 1}, key_line("brief", lease=SHORT_LEASE)]
         # The chain names all signers, so a majority suffices for receipts.
-        made = self.start_from(text_of(export_of(*GIVEN[1:5], *short)), ids=(1, 2))
+        made = self.start_from(text_of(export_of(*GIVEN[1:5], *short)), *SAME_REVISION, ids=(1, 2))
         key = ("--cluster-key", made["cluster_key"])
         self.assertEqual(self.ok("key").text.strip(), made["cluster_key"])
         self.assertEqual(self.first_change("brief", REVISION + 1)["revision"], REVISION + 1)
@@ -124,14 +125,26 @@ class Import(_ImportCase):
         self.assertIsNone(cluster.get("held"))
 
     def test_a_skip_leaves_out_what_the_source_may_have_given_out(self):
-        made = self.start_from(text_of(export_of(key_line("k"))), "--skip")
-        self.assertGreater(made["new_revision"], 10**15)
+        made = self.start_from(text_of(export_of(key_line("k"))))
+        self.assertTrue(10**9 < made["new_revision"] < 10**14, made)
         self.assertEqual(self.cluster.put("k", "new")["revision"], made["new_revision"] + 1)
         self.assertEqual(self.first_change("k", REVISION + 1)["value"], "new")
         self.assertEqual(self.cluster.get("k", "--at", str(REVISION)), b"v")
         self.assert_compacted("get", "k", "--at", str(REVISION + 1))
         self.assert_compacted("watch", "k", "--from", str(REVISION + 2))
         self.ok("backup", self.cluster.directory / "backup", "--cluster-key", made["cluster_key"])
+
+
+class TooManyLeases(_ImportCase):
+    size = 1
+
+    def test_the_refusal_of_one_more_lease_is_about_leases(self):
+        leases = ({"lease": f"{number:016x}", "ttl": 3600} for number in range(1, 100_001))
+        self.start_from(text_of(export_of(*leases)))
+        refused = self.cluster.cairn("lease", "grant", "60")
+        self.assertEqual(refused.code, 2, refused)
+        self.assertIn("may have 100000 leases", refused.err)
+        self.assertNotRegex(refused.err, "transaction|upgrade")
 
 
 class ImportedCluster(_ImportCase):
@@ -169,9 +182,10 @@ class ImportedCluster(_ImportCase):
         backup = cluster.directory / "backup"
         self.ok("backup", backup, *key)
         verified = self.ok("backup", "verify", backup, *key, "--json").json
-        self.assertEqual(verified["revision"], REVISION)
+        self.assertEqual(verified["revision"], self.made["new_revision"])
         restored = self.ok("restore", backup, "--out", self.out, *key, "--json").json
-        self.assertEqual((restored["revision"], restored["cluster_key"]), (REVISION, key[1]))
+        self.assertEqual((restored["revision"], restored["cluster_key"]),
+                         (self.made["new_revision"], key[1]))
         self.start_on_new_directories()
         self.assert_keys(1)
         cluster.settle()

@@ -77,11 +77,19 @@ class Rejoining(ProcessTest):
         self.assertNotIn("delete its entry", status)
 
         cluster.delist(4)
-        self.ok(cluster, "keys", "reload")
+        refused = cluster.cairn("keys", "reload")
+        self.assertEqual(refused.code, 2, refused)
+        self.assertRegex(refused.err, 'node 3 could not rejoin .* write key = "cairn/')
+        cluster[3].stop()
+        cluster.start(3)
+        self.ok(cluster, "wait", "--same-tip")
         self.assertIn("can't rejoin if it loses its data directory", cluster.cairn("status").text)
         wipe(cluster[3])
         wait_until("status fails", lambda: cluster.cairn("status").code == 2)
         self.assertIn("CAN'T REJOIN: node 3", cluster.cairn("status").text)
+        waited = cluster.cairn("wait", "--readmitted", "3")
+        self.assertEqual(waited.code, 3, waited)
+        self.assertIn("wait: node 3 has no blocks, and tries to form a new cluster", waited.err)
 
         cluster.config.write_text(cluster.member("list", "--toml").text, "utf-8")
         wipe(cluster[3])
@@ -116,3 +124,47 @@ class Rejoining(ProcessTest):
         node.says("keeps the cluster file as it was")
         own.write_text(right, "utf-8")
         node.says("this node is readmitted")
+
+
+class NoSecondCluster(ProcessTest):
+    """Node 1 runs with a file of its own, which names only itself and has no cluster key."""
+
+    def setUp(self):
+        self.cluster = self.make_cluster(1)
+        self.own = self.cluster.copy_of_file("own.toml")
+        self.first_text = self.own.read_text("utf-8")
+        self.cluster[1].start(config=self.own)
+        self.cluster[1].says("the cluster key is")
+        self.cluster.enlist(2).start()
+
+    def reload_with(self, text):
+        self.own.write_text(text, "utf-8")
+        return self.cluster.cairn("keys", "reload")
+
+    def test_no_node_gets_a_vote_until_node_1_has_loaded_the_cluster_key(self):
+        cluster = self.cluster
+        for words, code in ((("member", "add", "2"), 5), (("member", "promote", "2"), 2),
+                            (("wait", "--readmitted", "2"), 3)):
+            done = cluster.cairn(*words)
+            self.assertEqual(done.code, code, done)
+            self.assertRegex(done.err, "file of node 1 lacks the cluster key.*`cairn keys reload`")
+        right = cluster.config.read_text("utf-8")
+        self.assertEqual(self.reload_with(re.sub(r"cairn/\w{64}", OTHER_KEY, right)).code, 2)
+        self.assertEqual(cluster.members(), {1: "voter", 2: "joining"})
+        self.assertEqual(self.reload_with(right).code, 0)
+        wait_until("node 2 votes", lambda: cluster.members()[2] == "voter")
+
+    def test_a_voter_neither_reloads_nor_starts_with_a_file_that_forms_a_second_cluster(self):
+        cluster = self.cluster
+        self.own.write_text(cluster.config.read_text("utf-8"), "utf-8")
+        cluster.cairn("keys", "reload", "--timeout", "1")  # Node 2 only waits to join.
+        cluster.admit(2)
+        refused = self.reload_with(self.first_text)
+        self.assertEqual(refused.code, 2, refused)
+        self.assertIn("without the cluster key, node 1", refused.err)
+        cluster[1].stop()
+        cluster[1].start(config=self.own)
+        self.assertEqual(cluster[1].wait_exit(), 2)
+        self.assertIn("node 1 could form a second cluster", cluster[1].log())
+        cluster.start(1)
+        cluster.put("k", "v")

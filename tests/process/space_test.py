@@ -308,8 +308,10 @@ class PruningOfFullDisks(Writes, ProcessTest):
         wait_until("the first overlay is written",
                    lambda: sum(file.stat().st_size for file in state.glob("*.blob")) > 12e6)
         self.fill(RESERVE // 2 + 16 * MIB)
+        refused = self.cluster.cairn("prune", "--yes", "--timeout", "1")
+        self.assertEqual(refused.code, 5, refused)
+        self.assertRegex(refused.err, "node 1 could not take the checkpoint .* has no space")
         order = self.cluster.start_client("prune", "--yes", *TIMEOUT)
-        self.cluster[1].says("could not take the checkpoint .* has no space")
         self.assertEqual(report_of(self.cluster, 1)["base"], 0)
         self.disks[0].empty()
         self.assertEqual(order.wait(PATIENCE), 0)

@@ -119,6 +119,37 @@ TEST(MembersInAClusterTest, OneNodeGrowsToThreeAndAllAreReplacedUnderLoad) {
   }
 }
 
+TEST(MembersInAClusterTest, NoNodeGetsAVoteWhileTheFileOfAVoterLacksTheClusterKey) {
+  for (const bool at_leader : {true, false}) {
+    Changing s(WithSpares(3, 1));
+    const NodeId stale = at_leader ? s.leader : s.followers[0];
+    s.world.Reload(stale, false);
+    s.world.SwitchOn(4);
+    ASSERT_EQ(s.Ask(Wanted::kAdd, 4).code, Code::kOk);
+    s.world.RunFor(3 * kSecond);
+    const api::Answer refused = s.Ask(Wanted::kPromote, 4);
+    EXPECT_EQ(refused.refusal, api::ChangeRefusal::kNoClusterKey);
+    EXPECT_NE(refused.message.find("file of node " + std::to_string(stale)), std::string::npos);
+    EXPECT_EQ(s.Voters(), 3U);
+    s.world.Reload(stale, true);
+    EXPECT_EQ(s.Ask(Wanted::kPromote, 4).code, Code::kOk);
+    EXPECT_EQ(s.Voters(), 4U);
+  }
+}
+
+TEST(MembersInAClusterTest, AMissingClusterKeyDelaysNoReadmissionAndADeadVoterNoPromotion) {
+  Changing s(WithSpares(3, 1));
+  const NodeId stale = s.followers[0];
+  const NodeId wiped = s.followers[1];
+  s.world.Reload(stale, false);
+  s.world.LoseDisk(wiped);
+  s.world.RunFor(15 * kSecond);
+  ASSERT_TRUE(s.Rest()) << s.Trouble();
+  EXPECT_EQ(s.world.roll().voters().at(wiped), s.world.disk(wiped).incarnation());
+  s.world.Kill(stale);
+  EXPECT_EQ(AddVoter(&s.world, 4), std::nullopt);
+}
+
 TEST(MembersInAClusterTest, AClusterOfTheFirstVersionGrowsAfterItsUpgrade) {
   WorldOptions options = WithSpares(3, 1);
   options.forms = kFirstVersion;

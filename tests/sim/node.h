@@ -89,9 +89,10 @@ struct SimulatedNode {
   ClusterVersion speaks = kNewestVersion;  // of its program
   // The greatest version that each node has told this life that it speaks.
   std::array<ClusterVersion, kMaxNodes + 1> heard_speak = {};
-  std::vector<Member> file;  // the nodes of its cluster file
-  bool joins = false;        // that file has the cluster key
-  bool off = false;          // there is no such machine now
+  std::vector<Member> file;        // the nodes of its cluster file
+  bool joins = false;              // that file has the cluster key
+  bool lacks_cluster_key = false;  // as its heartbeats report
+  bool off = false;                // there is no such machine now
   std::size_t machines = 0;
   Slot kept = 0;               // the size of the last head that it has kept
   Micros notice_at = 0;        // when it may next be told of its removal

@@ -12,7 +12,7 @@ namespace {
 
 constexpr Micros kTick = 10'000;
 constexpr Micros kShortWait = 1'000;
-constexpr Micros kWallStart = 1'700'000'000'000'000;
+constexpr Micros kWallStart = 1'800'000'000'000'000;
 
 /// With it, the closure of a frequent event is small enough to need no allocation.
 std::uint32_t ShortLife(std::uint64_t life) { return static_cast<std::uint32_t>(life); }
@@ -147,6 +147,7 @@ void World::Start(NodeId id) {
   node.replica = std::make_unique<replica::Replica>(
       options, node.disk.Recover(node.machine->signers().last, node.machine->applied()),
       node.machine.get(), now_);
+  node.replica->SetLacksClusterKey(node.lacks_cluster_key);
   node.process = std::make_shared<Process>(this, id);
   node.replica->transfer().SetLiveBytes(options_.live_bytes);
   node.room = replica::Room::kFree;

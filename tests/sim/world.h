@@ -190,6 +190,8 @@ class World {
   void OnProposal(std::function<void(NodeId)> look) { changes_.on_proposal = std::move(look); }
   /// Each machine that is on counts as a new one, with another key. For a restore.
   void RenewKeys();
+  /// The running node reloads a cluster file with or without the cluster key.
+  void Reload(NodeId id, bool has_cluster_key);
   /// Likewise for a machine that is off: the chain may have retired its key although it never ran.
   void RenewKeyIfOff(NodeId id) { nodes_.at(id).machines += nodes_.at(id).off ? 1 : 0; }
   /// Kills all nodes, and starts them with new files once no message is under way. So no call survives.

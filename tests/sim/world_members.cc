@@ -90,6 +90,11 @@ void World::RenewKeys() {
   std::ranges::for_each(ids_, [this](NodeId id) { ++nodes_.at(id).machines; });
 }
 
+void World::Reload(NodeId id, bool has_cluster_key) {
+  nodes_.at(id).lacks_cluster_key = !has_cluster_key;
+  Happen(id, [=](replica::Replica& replica) { replica.SetLacksClusterKey(!has_cluster_key); });
+}
+
 void World::RestartAllInSilence() {
   const auto kill_all = [this] { std::ranges::for_each(ids_, [this](NodeId id) { Kill(id); }); };
   kill_all();

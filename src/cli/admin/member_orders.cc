@@ -147,8 +147,8 @@ std::vector<std::string> MemberAdvice(const client::MemberOrder& order, const cl
   }
   if (needs_start) {
     advice.emplace_back(
-        "copy this file to the other nodes, too, and run `cairn keys reload`: without the file's "
-        "`key`, a node that loses its directory may try to form a new cluster");
+        "copy this file to the other nodes, too, and run `cairn keys reload`: a new node gets "
+        "its vote only when every voter has loaded the file's `key`");
   }
   if (order.kind == MemberKind::kRemove && file.Find(order.node) != nullptr) {
     advice.push_back(

@@ -5,6 +5,7 @@
 
 #include "base/text/text.h"
 #include "cli/render/summary.h"
+#include "client/obstacle.h"
 #include "client/roll.h"
 
 namespace cairn::cli {
@@ -96,7 +97,48 @@ class WaitRound {
     return words;
   }
 
+  /// Returns an error if a node reports something that keeps a condition from ever holding.
+  [[nodiscard]] Status Obstacle(const WaitConditions& wanted, Slot goal) const {
+    if (leader_ == nullptr) {
+      return wanted.NeedLeader() ? LackOfSpace() : Status::Ok();
+    }
+    for (const client::NodeReport& report : all_) {
+      const NodeId id = report.node;
+      const auto names = [id](const std::vector<NodeId>& ids) {
+        return std::ranges::count(ids, id) > 0;
+      };
+      const bool needs_vote = names(wanted.readmitted);
+      const bool needs_tip =
+          wanted.same_tip && !names(wanted.down) && client::ReportOf(members_, id) != nullptr;
+      const bool is_awaited =
+          report.report &&
+          (((needs_vote || names(wanted.caught_up)) && !LackOfBlocks(id, goal).empty()) ||
+           (needs_vote && !LackOfVote(id).empty()) || (needs_tip && !LackOfTip(id).empty()));
+      if (const std::string why = is_awaited ? client::FindObstacle(all_, id, needs_vote) : "";
+          !why.empty()) {
+        return {Code::kConditionFailed, why};
+      }
+    }
+    return Status::Ok();
+  }
+
  private:
+  /// Returns kFull if full disks leave too few voters for an election. Forming a cluster needs all of them.
+  [[nodiscard]] Status LackOfSpace() const {
+    const client::Roll roll = client::TakeRoll(members_);
+    const std::size_t voters = roll.table.CountVoters();
+    std::size_t full = 0;
+    std::string why;
+    for (const client::NodeReport& node : members_) {
+      if (node.report && node.report->replica.full && roll.table.HasVoter(node.node)) {
+        why += full++ == 0 ? "" : "; ";
+        why += client::DescribeFullDisk(*node.report);
+      }
+    }
+    const std::size_t needed = roll.decided == 0 ? voters : QuorumOf(voters);
+    return full > 0 && voters - full < needed ? Status::Full(why) : Status::Ok();
+  }
+
   void AddLacksUnderLeader(const WaitConditions& wanted, Slot goal,
                            std::vector<std::string>* lacks) const {
     if (leader_->replica.node == wanted.old_leader) {
@@ -196,6 +238,7 @@ WaitOutcome AskInRounds(client::Client* client, const WaitConditions& conditions
   const client::Environment& environment = client->environment();
   const Micros deadline = environment.now() + timeout;
   std::optional<api::ReplicaStatus> first;  // the present leader, when it was first seen
+  client::ObstacleTimer timer;
   for (;;) {
     // With less than a second for its answer, a node that is up would count as down.
     client->SetTimeout(std::max(deadline - std::min(deadline, environment.now()), kSecond));
@@ -212,6 +255,11 @@ WaitOutcome AskInRounds(client::Client* client, const WaitConditions& conditions
     }
     const std::string lack = round.Lack(conditions, first ? first->tip : 0);
     if (!outcome.status.ok() || lack.empty()) {
+      return outcome;
+    }
+    if (const Status obstacle = round.Obstacle(conditions, first ? first->tip : 0);
+        timer.HasLasted(obstacle.message(), environment.now())) {
+      outcome.status = obstacle;
       return outcome;
     }
     if (environment.now() >= deadline) {

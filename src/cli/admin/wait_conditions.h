@@ -38,7 +38,8 @@ struct WaitConditions {
 
 struct WaitOutcome {
   /// At the timeout: Unavailable if no leader has a majority, else ConditionFailed. The message says what is
-  /// missing. If a node refuses this client, it is that refusal.
+  /// missing. If a node refuses this client, it is that refusal. An obstacle that a node reports ends the wait
+  /// early: with Full if there is no leader, else with ConditionFailed.
   Status status = {};
   std::optional<api::ReplicaStatus> leader = std::nullopt;
 };

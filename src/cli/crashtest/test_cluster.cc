@@ -96,6 +96,10 @@ Status TestCluster::StartNode() {
   const Status ready = started.ok()
                            ? Await(&*client_, {.signs = true}, kTestNodeTimeout, node_runs).status
                            : started;
+  if (ready.code() == Code::kFull) {
+    return Status::Other(ready.message() +
+                         " in $TMPDIR; free some, or name another directory there");
+  }
   return ready.ok() ? Poll() : ready;
 }
 

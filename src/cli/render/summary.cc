@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/text/text.h"
-#include "config/members_file.h"
+#include "client/obstacle.h"
 
 namespace cairn::cli {
 namespace {
@@ -164,6 +164,11 @@ std::string Sentence(const std::vector<client::NodeReport>& reports, const Membe
     words = (there.voters.size() < quorum ? "no blocks found; if the cluster is forming, it"
                                           : "the cluster is forming, which") +
             (" needs all of its nodes to be up: " + there.Count());
+    for (const client::NodeReport& node : reports) {
+      if (node.report && node.report->replica.full) {
+        words += "; " + client::DescribeFullDisk(*node.report);
+      }
+    }
   } else if (const std::size_t started = there.answering() - there.starting.size();
              started < quorum) {
     words = "no majority: " + there.Count() +
@@ -237,19 +242,12 @@ void CompareClusters(const std::vector<client::NodeReport>& reports, Summary* su
 /// Reports a member that has lost its directory and tries to form a cluster of other nodes than the founders.
 /// It has another genesis block, so it never rejoins by itself.
 void CompareFounders(const std::vector<client::NodeReport>& reports, Summary* summary) {
-  const client::Roll& roll = summary->roll;
-  const std::vector<NodeId> founders = config::FoundersOf(roll.table);
-  for (const client::MemberState& state : roll.members) {
-    const api::StatusReport* const own = client::ReportOf(reports, state.member.id);
-    if (own == nullptr || own->replica.role != "forming" || state.connected ||
-        config::FoundersOf(own->members.table) == founders || !config::HasChanged(roll.table)) {
+  for (const Member& member : summary->roll.table.all) {
+    const std::string why = client::WhyCannotRejoin(reports, summary->roll, member.id);
+    if (why.empty()) {
       continue;
     }
-    summary->warnings.push_back(
-        "CAN'T REJOIN: node " + std::to_string(state.member.id) +
-        " has no blocks, and tries to form a new cluster, because its cluster file has no `key`. "
-        "Stop it, give it the file that `cairn member list --toml` prints, move its data "
-        "directory away, and start it again.");
+    summary->warnings.push_back("CAN'T REJOIN: " + why + ".");
     if (summary->problem.ok()) {
       summary->problem = Status::Usage(summary->warnings.back());
     }

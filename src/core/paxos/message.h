@@ -87,6 +87,7 @@ struct Heartbeat {
   bool was_stuck = false;         ///< Before its restart, the receiver had the sender in `stuck`.
   bool is_test = false;           ///< This copy has kLargeMessageBytes of padding.
   StateDigests digests = {};
+  bool lacks_cluster_key = false;  ///< In the sender's cluster file. Older releases send false.
 };
 
 struct Prepare {

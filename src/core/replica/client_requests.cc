@@ -310,7 +310,7 @@ void ClientRequests::OnApplied(const Block& block, const std::vector<kv::Outcome
 api::Answer ClientRequests::OutcomeAnswer(const Request& request,
                                           const kv::Outcome& outcome) const {
   return {.code = outcome.code,
-          .message = api::DescribeOutcome(outcome.code),
+          .message = api::DescribeOutcome(outcome.code, request.op),
           .slot = outcome.slot,
           .value = api::IsTransaction(request.op)
                        ? core_.machine->ResultOf(request.client, request.sequence)

@@ -143,6 +143,7 @@ struct Core {
   Micros beat_at = 0;   ///< When the last heartbeats were sent; 0: send them at once.
   Base base;            ///< Of the ledger. The log may still have older blocks in memory.
   std::optional<ExitReason> exit_reason;  ///< Set by Exit.
+  bool lacks_cluster_key = false;  ///< This node's cluster file has no cluster key, or a wrong one.
 
  private:
   void ListContacts();

@@ -94,7 +94,7 @@ std::optional<api::Answer> Replica::PursueRetention(const Reads::Pending& call) 
 }
 
 std::optional<api::Answer> Replica::PursueMembers(const Reads::Pending& call) {
-  MemberChanges::Step step = changes_.Pursue(*call.manage, call.author);
+  MemberChanges::Step step = changes_.Pursue(*call.manage, call.author, call.since);
   if (step.hands_over) {
     return handover_.PursueAny(call.since);
   }

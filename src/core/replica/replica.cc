@@ -520,6 +520,7 @@ paxos::Heartbeat Replica::Beat() const {
                         .wall = core_.wall,
                         .signs_statements = true,
                         .signs_changes = true};
+  beat.lacks_cluster_key = core_.lacks_cluster_key;
   transfer_.pruning().Tell(&beat);
   return beat;
 }

@@ -136,6 +136,8 @@ class Replica {
   [[nodiscard]] const Members& members() const { return contacts().members; }
   /// The cluster file was read again (Options::listed).
   void SetListed(std::vector<Member> listed) { core_.SetListed(std::move(listed)); }
+  /// See Core::lacks_cluster_key.
+  void SetLacksClusterKey(bool lacks) { core_.lacks_cluster_key = lacks; }
 
   /// The last commit took that long.
   void NoteSync(Micros took) { core_.election.NoteSync(took); }

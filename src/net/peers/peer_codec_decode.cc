@@ -72,7 +72,8 @@ paxos::Heartbeat Take(const wire::Heartbeat& from, FieldCheck& check) {
           .wanted_test = from.wanted_test(),
           .was_stuck = from.was_stuck(),
           .is_test = from.padding().size() >= kLargeMessageBytes,
-          .digests = CheckedDigests(from.digests(), check)};
+          .digests = CheckedDigests(from.digests(), check),
+          .lacks_cluster_key = from.lacks_cluster_key()};
 }
 
 paxos::Prepare Take(const wire::Prepare& from, FieldCheck& check) {

@@ -190,6 +190,9 @@ void Checkpointer::Describe(api::StatusReport* report) const {
   if (failure_ && durable_->base->slot() < slot_) {
     report->notes.push_back(fmt::format("{} A checkpoint takes about {}.", *failure_,
                                         text::SizeText(report->disk.live)));
+    if (taker_ == nullptr && slot_ == report->replica.pending) {
+      report->coded_notes[api::NoteCode::kCheckpointFailed] = report->notes.back();
+    }
   }
   if (const std::uint64_t kept = RoomToKeep(); report->replica.full && kept > 0) {
     report->notes.push_back(fmt::format("keeps {} free beside its reserve, for its next checkpoint",

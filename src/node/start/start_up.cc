@@ -13,6 +13,7 @@
 #include "core/chain/block_format.h"
 #include "core/kv/range.h"
 #include "core/replica/transfer/startup_transfer.h"
+#include "node/peer_plan.h"
 #include "node/start/migration.h"
 #include "node/start/needs.h"
 #include "node/start/open_directory.h"
@@ -481,6 +482,7 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
   CAIRN_RETURN_IF_ERROR(opened.status());
   node::DurableState durable = std::move(opened).value();
   CAIRN_RETURN_IF_ERROR(Start(&durable, cluster, talk).Run());
+  CAIRN_RETURN_IF_ERROR(node::CheckFormsNoSecondCluster(durable.machine->members(), cluster, self));
   return durable;
 }
 

@@ -130,7 +130,8 @@ class RandomMessages {
             Wide(),
             true,
             true,
-            {{Wide(), Wide()}, {Wide(), Wide()}, {Wide(), Wide()}, true, true, Wide(), AnySlot()}},
+            {{Wide(), Wide()}, {Wide(), Wide()}, {Wide(), Wide()}, true, true, Wide(), AnySlot()},
+            true},
         paxos::Prepare{Ballot(), AnySlot(), Ballot(), AnySlot(), AnyHash()},
         paxos::Promise{Ballot(), Ballot(), AnySlot(), AnySlot(), Chain(3), AnyHash(), AnySlot()},
         paxos::Refuse{Ballot()},
@@ -391,7 +392,7 @@ inline auto Fields(const paxos::Heartbeat& m) {
                   m.sent, m.echo, m.held, m.behind_blocks, m.signer_key.bytes, m.watched, m.leaving,
                   m.base, m.checkpoint, m.digest, m.taking, m.reserve, m.kept, m.wall,
                   m.signs_statements, m.signs_changes, m.tests_links, m.stuck, m.wanted_test,
-                  m.was_stuck, m.is_test, m.digests);
+                  m.was_stuck, m.is_test, m.digests, m.lacks_cluster_key);
 }
 inline auto Fields(const paxos::Prepare& m) {
   return std::tie(m.ballot, m.decided, m.accepted, m.tip, m.tip_hash);

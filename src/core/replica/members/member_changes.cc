@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/text.h"
 #include "core/replica/members/member_refusals.h"
 #include "core/replica/upgrade.h"
 
@@ -40,7 +41,8 @@ Member& EntryOf(Members* table, NodeId node) {
 
 // --- calls of admins
 
-MemberChanges::Step MemberChanges::Pursue(const api::ManageCall& call, const Author& author) {
+MemberChanges::Step MemberChanges::Pursue(const api::ManageCall& call, const Author& author,
+                                          Micros since) {
   if (InFlight()) {
     return {};  // It may be this call's own record.
   }
@@ -53,7 +55,7 @@ MemberChanges::Step MemberChanges::Pursue(const api::ManageCall& call, const Aut
   }
   using Kind = api::ManageCall::Kind;
   return call.kind == Kind::kAdd       ? Add(call, author)
-         : call.kind == Kind::kPromote ? Promote(call, author)
+         : call.kind == Kind::kPromote ? Promote(call, author, since)
          : call.kind == Kind::kUpdate  ? Update(call, author)
                                        : Remove(call, author);
 }
@@ -81,8 +83,8 @@ MemberChanges::Step MemberChanges::Add(const api::ManageCall& call, const Author
   return Recording(after, author);
 }
 
-MemberChanges::Step MemberChanges::Promote(const api::ManageCall& call,
-                                           const Author& author) const {
+MemberChanges::Step MemberChanges::Promote(const api::ManageCall& call, const Author& author,
+                                           Micros since) const {
   const Members& table = core_.members();
   const Member* const member = table.Find(call.node);
   if (member == nullptr) {
@@ -98,6 +100,13 @@ MemberChanges::Step MemberChanges::Promote(const api::ManageCall& call,
   }
   if (heads_.lost()) {
     return {.answer = RefuseWithoutProofs()};
+  }
+  if (const std::vector<NodeId> voters = VotersWithoutKey(); !voters.empty()) {
+    // A heartbeat from before the call may be older than a reload.
+    const bool is_current = std::ranges::all_of(voters, [&](NodeId voter) {
+      return voter == core_.options.self || core_.election.BeatsAfter(voter, since);
+    });
+    return is_current ? Step{.answer = RefuseWithoutClusterKey(call.node, voters)} : Step{};
   }
   if (member->role == MemberRole::kJoining) {
     return {};
@@ -209,6 +218,9 @@ std::vector<Request> MemberChanges::NextBlock() {
     }
     return {};
   }
+  if (!VotersWithoutKey().empty()) {
+    return {};
+  }
   for (const Member& member : table.all) {
     if (member.role != MemberRole::kJoining || !core_.election.Linked(member.id, core_.now)) {
       continue;
@@ -235,6 +247,18 @@ bool MemberChanges::HasQuorumToReadmit(NodeId node) {
   const Members after = WithVote(node);
   AskAgain(after);
   return HaveLog(after, node);
+}
+
+std::vector<NodeId> MemberChanges::VotersWithoutKey() const {
+  std::vector<NodeId> voters;
+  for (const Member& member : core_.members().all) {
+    if (member.votes() && core_.IsThere(member.id) &&
+        (member.id == core_.options.self ? core_.lacks_cluster_key
+                                         : core_.election.Last(member.id)->lacks_cluster_key)) {
+      voters.push_back(member.id);
+    }
+  }
+  return voters;
 }
 
 // --- R12
@@ -343,6 +367,10 @@ std::string MemberChanges::Waits() const {
   }
   if (heads_.lost()) {
     return "a majority of the keys that verifiers know; if they are gone, run `cairn key recover`";
+  }
+  if (const std::vector<NodeId> voters = VotersWithoutKey(); !voters.empty()) {
+    return "the cluster key in the cluster file of " + text::NodesText(voters) + ": " +
+           std::string(api::kLoadClusterKey);
   }
   const paxos::Heartbeat* const last = core_.election.Last(joining.id);  // null: it is this node
   if (last != nullptr && last->full) {

@@ -13,6 +13,10 @@
 // record, when verifiers can be led to the new voters' keys (heads.h). A quorum that accepts that record
 // knows durably that the change is decided, and never needs the old voters again.
 //
+// No node gets its first vote while the cluster file of a connected voter lacks the cluster key: after a disk
+// loss, that voter could form a second cluster. A voter that is down checks its file when it starts
+// (node/peer_plan.h). Readmissions do not wait for the key.
+//
 // This class decides; the replica seals and hands over. member_refusals.h has the reasons to refuse.
 
 #include <optional>
@@ -39,8 +43,8 @@ class MemberChanges {
     std::optional<Request> record = {};  ///< To be sealed alone, as the next block.
     bool hands_over = false;             ///< Another node must lead first.
   };
-  /// Requires: this node leads, and the call changes members.
-  [[nodiscard]] Step Pursue(const api::ManageCall& call, const Author& author);
+  /// Requires: this node leads, and the call changes members. `since` is the time of its arrival.
+  [[nodiscard]] Step Pursue(const api::ManageCall& call, const Author& author, Micros since);
 
   /// Whether a change is open, or a node is joining.
   [[nodiscard]] bool HasWork() const;
@@ -60,13 +64,15 @@ class MemberChanges {
 
  private:
   [[nodiscard]] Step Add(const api::ManageCall& call, const Author& author) const;
-  [[nodiscard]] Step Promote(const api::ManageCall& call, const Author& author) const;
+  [[nodiscard]] Step Promote(const api::ManageCall& call, const Author& author, Micros since) const;
   [[nodiscard]] Step Update(const api::ManageCall& call, const Author& author) const;
   [[nodiscard]] Step Remove(const api::ManageCall& call, const Author& author);
   [[nodiscard]] Step RemoveVoter(const Members& after, NodeId node, const Author& author);
   /// The refusal of a second change.
   [[nodiscard]] Step Busy() const;
 
+  /// The connected voters whose cluster files lack the cluster key.
+  [[nodiscard]] std::vector<NodeId> VotersWithoutKey() const;
   /// Whether this leader may seal a table at all.
   [[nodiscard]] bool MaySealTable() const;
   [[nodiscard]] bool MayChangeVoters() const;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text/text.h"
 #include "core/paxos/quorum.h"
 
 namespace cairn::replica {
@@ -12,7 +13,8 @@ using api::ChangeRefusal;
 
 api::Answer RefusedChange(ChangeRefusal why, const std::string& words) {
   api::Answer answer;
-  answer.code = why >= ChangeRefusal::kChangeOpen ? Code::kUnavailable : Code::kUsage;
+  const bool is_temporary = why >= ChangeRefusal::kChangeOpen && why <= ChangeRefusal::kBehind;
+  answer.code = is_temporary ? Code::kUnavailable : Code::kUsage;
   answer.message = words + "; nothing was changed";
   answer.refusal = why;
   return answer;
@@ -208,6 +210,15 @@ api::Answer RefuseWithoutProofs() {
       ChangeRefusal::kChangeOpen,
       "too few nodes have the keys that verifiers know, so no change of the voters "
       "could be proved: see `cairn status`, and run `cairn key recover` if the keys are gone");
+}
+
+api::Answer RefuseWithoutClusterKey(NodeId node, const std::vector<NodeId>& voters) {
+  return RefusedChange(ChangeRefusal::kNoClusterKey,
+                       MemberNamed(node) + " gets no vote while the cluster file of " +
+                           text::NodesText(voters) +
+                           " lacks the cluster key, because a voter that loses its disk could form "
+                           "a second cluster: " +
+                           std::string(api::kLoadClusterKey));
 }
 
 }  // namespace cairn::replica

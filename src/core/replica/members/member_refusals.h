@@ -34,5 +34,6 @@ namespace cairn::replica {
 /// A quorum needs the node, and nothing shows that the new address and key are right.
 [[nodiscard]] api::Answer RefuseUnconfirmedMove(NodeId node, NodeId leader);
 [[nodiscard]] api::Answer RefuseWithoutProofs();
+[[nodiscard]] api::Answer RefuseWithoutClusterKey(NodeId node, const std::vector<NodeId>& voters);
 
 }  // namespace cairn::replica

@@ -40,6 +40,7 @@ Refusal RefusalOfChange(const api::Answer& answer) {
     case Why::kBadAddress:
       return BadPeerUrls();
     case Why::kTooMany:
+    case Why::kNoClusterKey:
       return Refuse(GrpcCode::kFailedPrecondition, answer.message);
     case Why::kLastVoter:
       return Refuse(GrpcCode::kFailedPrecondition,

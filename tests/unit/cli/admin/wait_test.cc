@@ -48,6 +48,38 @@ class WaitVerbTest : public CommandFixture {
   std::function<void()> meanwhile_ = [] {};
 };
 
+TEST_F(WaitVerbTest, AnObstacleOfAnAwaitedNodeEndsTheWaitBeforeTheTimeout) {
+  Reach(3, 5);
+  const api::StatusReport behind = reports_[3];
+  const auto expect = [&](const std::string& reason) {
+    EXPECT_EQ(Wait({"--caught-up", "3"}), 3);
+    EXPECT_TRUE(err_.starts_with("cairn wait: " + reason)) << err_;
+    EXPECT_EQ(Wait({"--caught-up", "2"}), 0) << err_;
+    reports_[3] = behind;
+  };
+  reports_[3].replica.full = true;
+  expect("the disk of node 3 is full");
+  reports_[3].era.bytes[0] = 1;
+  reports_[1].links = {{3, "other era"}};
+  expect("node 3 has its data from before a restore");
+  reports_[3].replica.removed = 4;
+  expect("node 3 runs on the directory from before its removal");
+  reports_[1].replica.version = reports_[1].replica.speaks = reports_[2].replica.speaks = 2;
+  expect("the release of node 3 does not support cluster version 2");
+}
+
+TEST_F(WaitVerbTest, AnObstacleThatGoesAwayAtOnceEndsNoWait) {
+  Reach(3, 5);
+  reports_[3].replica.full = true;
+  meanwhile_ = [this, calls = 0]() mutable {
+    if (++calls == 30) {
+      reports_[3].replica.full = false;
+      Reach(3, 10);
+    }
+  };
+  EXPECT_EQ(Wait({"--same-tip"}), 0) << err_;
+}
+
 TEST_F(WaitVerbTest, ALeaderCountsOnlyWhileAMajorityFollowsIt) {
   ASSERT_EQ(Wait({"--leader"}), 0) << err_;
   EXPECT_EQ(out_, "1\n");

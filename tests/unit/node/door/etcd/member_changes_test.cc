@@ -212,6 +212,7 @@ TEST_F(MemberChangesTest, ARefusalOfTheLeaderIsFinalAndHasTheWordsOfEtcd) {
            {Why::kChangeOpen, Code::kUnavailable, "14 etcdserver: unhealthy cluster"},
            {Why::kBehind, Code::kUnavailable,
             "9 etcdserver: can only promote a learner member which is in sync with leader"},
+           {Why::kNoClusterKey, Code::kUsage, "9 etcdserver: its own words"},
            {Why::kNone, Code::kUsage, "3 etcdserver: its own words"}}) {
     const api::Answer answer{.code = code, .message = "its own words", .value = {}, .refusal = why};
     AnswerWith([answer] { return api::Answer(answer); });
