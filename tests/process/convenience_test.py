@@ -162,6 +162,7 @@ class WrittenEntries(_InTheFolder):
         self.serve(2, "new2")
         self.cairn("member", "replace", 2, "--host", "127.0.0.2", "--timeout", PATIENCE)
 
+        self.cairn("keys", "reload")
         self.cairn("member", "add", 4, "--host", "127.0.0.4", "--no-wait")
         self.serve(4, "new4")
         self.cairn("member", "add", 4, "--host", "127.0.0.4", "--timeout", PATIENCE)
