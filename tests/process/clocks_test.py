@@ -57,4 +57,5 @@ class WrongClocks(ProcessTest):
             cluster.leader()
             self.assertEqual("".join(key for key in "abcde" if cluster.get(key)), keys)
             revision = cluster.put("new", "value")["revision"]
-            self.assertAlmostEqual(revision / 1e6, time.time(), delta=DAY)
+            start_of_2026 = 1_767_225_600
+            self.assertAlmostEqual(start_of_2026 + revision / 1e5, time.time(), delta=DAY)
