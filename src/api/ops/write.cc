@@ -160,10 +160,10 @@ void Write::Cancel() {
   fence_.reset();
   if (phase_ != Phase::kRefused && phase_ != Phase::kPausing) {
     answer_.message = kNoAnswer;
-    answer_.message +=
-        sent_.Doubtful()
-            ? ": the write may be applied now or later; read the key before you continue"
-            : "";
+    answer_.message += sent_.Doubtful()
+                           ? ": the write may be applied now or later; repeat it only if it has a "
+                             "condition or if two copies do no harm"
+                           : "";
   }
   answer_.code = sent_.Unsettled();
   answer_.slot = 0;  // No block has decided this outcome.

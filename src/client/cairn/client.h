@@ -50,7 +50,9 @@ class Client {
     kUsage,            ///< The request is invalid; nothing was applied.
     kUnavailable,      ///< Surely not applied; a retry may succeed later.
     kFull,             ///< Surely not applied: a disk or a table of the cluster is full.
-    kUnknown,          ///< The write may be applied, now or later: read the key to see.
+    /// The write may be applied, now or later, even after a read has missed it. Repeat it only if it
+    /// has a condition or if two copies do no harm.
+    kUnknown,
     kDenied,
     kIntegrity,  ///< A node sent data that does not verify, or belongs to another cluster.
     kOther,

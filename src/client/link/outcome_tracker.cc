@@ -7,12 +7,13 @@ namespace cairn::client {
 
 OperationResult TimedOut(const api::Transmissions& sent, bool write, const std::string& verb,
                          const std::string& why) {
-  OperationResult result =
-      Failed(sent.Unsettled(),
-             sent.Doubtful() ? "the outcome of this " + verb + " is unknown: " + why +
-                                   "; it may still be applied, so read the key before you retry"
-                             : verb + (write ? " was not applied: " : " failed: ") + why +
-                                   "; `cairn status` shows the nodes");
+  OperationResult result = Failed(
+      sent.Unsettled(),
+      sent.Doubtful() ? "the outcome of this " + verb + " is unknown: " + why +
+                            "; it may still be applied, so repeat it only if it has a condition "
+                            "or if two copies do no harm"
+                      : verb + (write ? " was not applied: " : " failed: ") + why +
+                            "; `cairn status` shows the nodes");
   result.reason = write ? Reason::kWriteTimedOut : Reason::kNone;
   return result;
 }

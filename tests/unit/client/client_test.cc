@@ -183,7 +183,8 @@ TEST_F(ClientTest, SaysUnknownOutcomeWhenATransmissionIsUnanswered) {
   EXPECT_EQ(result.code, Code::kUnknownOutcome);
   EXPECT_EQ(ExitCode(result.code), 5);
   EXPECT_EQ(result.slot, 0U);
-  EXPECT_NE(result.message.find("it may still be applied"), std::string::npos);
+  EXPECT_NE(result.message.find("it may still be applied, so repeat it only if it has a condition"),
+            std::string::npos);
 }
 
 TEST_F(ClientTest, TellsNodesThatAwaitVotesFromDeadOnes) {

@@ -24,7 +24,7 @@ const KINDS = {
     e.block?.requests ? `sends a write${named(e.block)} to ${to}, and waits for the acknowledgement` : `sends ${to} a request whose content is not recorded`],
   Ack: (e) => ['client', 'ok', `acknowledges the write${named(e.block)} to the client${e.via === e.node ? '' : ` through node ${e.via}`}. From now on it survives any crash`],
   NoAck: (e) => ['unanswered', 'no ack', `gets no acknowledgement of its write${named(e.block)} from node ${e.leader}, which ${
-    e.cause.verb === 'crash' ? 'has crashed' : 'no longer leads'}. The write may survive or be lost, so the client must retry or read the key`],
+    e.cause.verb === 'crash' ? 'has crashed' : 'no longer leads'}. The write may survive or be lost, so a new attempt is safe only with a condition`],
   Prepare: (e, to) => ['election', `Prepare ${e.ballot}`, `wants to lead, and asks ${to} to promise ballot ${e.ballot}`],
   Promise: (e, to) => ['election', 'Promise', `promises ${to} to reject ballots below ${e.ballot}, and reports its log ${upTo(e.slot)}${
     e.accepted ? `, accepted in ballot ${e.accepted}` : ''}`],
