@@ -168,27 +168,20 @@ Result<std::string> SearchClusterFile(const SearchPlaces& places) {
     return OnlyDevFile(local_here);
   }
   const std::string beside = Normal(places.working + "/cluster.toml");
-  const bool is_foreign = system::IsOfAStranger(beside);
-  if (!is_foreign && HasMark(beside, kInitMark)) {
-    return beside;
+  if (system::IsOfAStranger(beside)) {
+    return Status::Usage(beside +
+                         " belongs to another user, and everybody may write its folder; if you "
+                         "trust it, name it with --config FILE or CAIRN_CONFIG");
   }
-  std::vector<std::string> files = {Normal(places.working + "/data/cluster.toml")};
+  std::vector<std::string> files = {beside, Normal(places.working + "/data/cluster.toml")};
   if (!places.program.empty()) {
     files.push_back(Normal(places.program + "/../data/cluster.toml"));
-  }
-  if (!is_foreign) {
-    files.push_back(beside);
   }
   std::error_code error;
   for (const std::string& file : files) {
     if (fs::exists(file, error)) {
       return file;
     }
-  }
-  if (is_foreign) {
-    return Status::Usage(beside +
-                         " belongs to another user, and everybody may write its folder; if you "
-                         "trust it, name it with --config FILE or CAIRN_CONFIG");
   }
   if (!shared_here.empty() || !shared_elsewhere.empty()) {
     return shared_here.empty() ? DevFileElsewhere(shared_elsewhere, places.working)
@@ -199,7 +192,7 @@ Result<std::string> SearchClusterFile(const SearchPlaces& places) {
     return places.system_file;
   }
   return Status::Usage(
-      "there is no cluster file: looked for " + beside + ", " + files.front() +
+      "there is no cluster file: looked for " + beside + ", " + files[1] +
       ", a running `cairn dev` and " + places.system_file +
       "; create one with `cairn init`, or name one with --config FILE or CAIRN_CONFIG" +
       (local_elsewhere.empty() ? ""

@@ -1,14 +1,12 @@
 #pragma once
 // Which cluster file a command uses if neither --config nor $CAIRN_CONFIG names one. It is the first of:
 //
-//   1  what the user has set up in the working directory: a local `cairn dev` (running_dev.h), then a
-//      cluster.toml that `cairn init` has written
-//   2  data/cluster.toml, then ../data/cluster.toml from the program: the places of a clone
-//   3  cluster.toml
+//   1  a local `cairn dev` (running_dev.h) of the working directory
+//   2  cluster.toml
+//   3  data/cluster.toml, then ../data/cluster.toml from the program: the places of a clone
 //   4  a `cairn dev` of the working directory, then any other that is not local, unless ./cairn-dev is stopped
 //   5  /etc/cairn/cluster.toml
 //
-// Earlier releases knew only 2. Nothing that they could make comes before it, so their users keep their file.
 // FindClusterFile of cluster.h applies this order.
 
 #include <string>

@@ -69,13 +69,10 @@ TEST_F(FindClusterFileTest, EachPlaceComesBeforeThoseThatWereFilledEarlier) {
   EXPECT_EQ(Found(), Path("far/cluster.toml"));
   const auto near = RunDev("near", "work", false);
   EXPECT_EQ(Found(), Path("near/cluster.toml"));
-  // The places of earlier releases win over all that those could have ignored.
-  for (const char* folder : {"work", "clone/data", "work/data"}) {
+  for (const char* folder : {"clone/data", "work/data", "work"}) {
     file = Put(folder);
     EXPECT_EQ(Found(), file);
   }
-  file = Put("work", 5001, kInitMark);
-  EXPECT_EQ(Found(), file);
   const auto local = RunDev("local", "work", true);
   EXPECT_EQ(Found(), Path("local/cluster.toml"));
 }
