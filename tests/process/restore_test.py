@@ -357,11 +357,9 @@ class RestoreInput(_RestoreCase):
                                         "must be a number from 1 up")
             self.assert_nothing_is_made(cluster.cairn(*words, option, "99"), 2, "before that point")
         self.assert_nothing_is_made(cluster.cairn(*words[:3], ""), 2, "the value is empty")
-        done = self.ok(*words, "--at-time", "2100-01-01T00:00:00Z")
-        self.assertIn("ends before the time that you named", done.text)
-        for point, early in ((("--at-time", "2100-01-01T00:00:00Z"), True), ((), False)):
-            shutil.rmtree(self.out)
-            self.assertIs(self.ok(*words, *point, "--json").json["ends_early"], early)
+        self.assert_nothing_is_made(cluster.cairn(*words, "--at-time", "2100-01-01T00:00:00Z"), 2,
+                                    "omit --at-time")
+        self.assertIs(self.ok(*words, "--json").json["ends_early"], False)
 
         partial = self.out.rename(cluster.directory / "restored.partial")
         done = cluster.cairn(*words)

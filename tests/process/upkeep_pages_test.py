@@ -57,6 +57,7 @@ class UpkeepPages(ProcessTest):
         cluster = self.cluster.form()
         cluster.put("color", "green")
         cluster.put("color", "red")
+        red = cluster.cairn("history", "color", "--json").lines[0]["time"]
         for name, heading in (
             ("backup", "Make a backup"),
             ("import", "Export"),
@@ -65,7 +66,8 @@ class UpkeepPages(ProcessTest):
         ):
             self.shell(commands_in(name, heading))
         earlier = commands_in("backup", "Restore to an earlier point")
-        self.shell(earlier.replace("10 minutes ago", "1 second"))
+        self.shell(earlier.replace("10 minutes ago", f"@{red // 10**6}.{red % 10**6:06}")
+                   .replace("%T", "%T.%6N"))
         old = (cluster.directory / "old-keys.jsonl").read_text("utf-8").splitlines()
         self.assertEqual([json.loads(line).get("value") for line in old], [None, "green", None])
         for name, value in (("restored", b"red"), ("by-revision", b"green"), ("imported", b"red")):

@@ -11,6 +11,7 @@
 
 #include "base/system/clock.h"
 #include "base/system/progress.h"
+#include "base/text/mistake.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
 #include "base/text/time_input.h"
@@ -43,7 +44,6 @@ struct Restored {
   offline::NewCluster made;
   std::string name;
   bool key_given = false;
-  bool ends_early = false;                 ///< The backup ends before the time that was asked for.
   std::optional<Slot> unsigned_from = {};  ///< Of the restored blocks.
 };
 
@@ -54,7 +54,7 @@ Result<offline::RestorePoint> PointOf(const RestoreWords& words) {
     return Status::Usage(
         "--at-time takes a date, a time and a zone, such as 2026-05-01T12:00:00Z or "
         "'2026-05-01 14:00 +02:00', not " +
-        text::Quote(*words.time));
+        text::QuoteUnlessSecret(*words.time));
   }
   return point;
 }
@@ -92,12 +92,10 @@ Result<Restored> RestoreCluster(const RestoreWords& words) {
   if (!made.ok()) {
     return made.status();
   }
-  const bool ends_early =
-      made->last_read < made->decision->slot() && made->time < point->time.value_or(0);
   const Slot vouched = old.summary().signed_blocks;
   const auto unsigned_from =
       vouched < made->decision->slot() ? std::optional(vouched) : std::nullopt;
-  return Restored{std::move(made).value(), cluster->name, !trusted.cluster_key.empty(), ends_early,
+  return Restored{std::move(made).value(), cluster->name, !trusted.cluster_key.empty(),
                   unsigned_from};
 }
 
@@ -131,11 +129,6 @@ std::string RestoredText(const Restored& restored, bool has_point) {
     text += WriteLine("last write kept", made.last_kept) +
             WriteLine("first write dropped", made.first_dropped);
   }
-  if (restored.ends_early) {
-    text +=
-        "the backup ends before the time that you named; if its series has more files, restore "
-        "again with them\n";
-  }
   if (!restored.key_given) {
     text +=
         "no cluster key was given, so make sure that this one is yours: " + made.cluster_key + "\n";
@@ -154,7 +147,7 @@ int RunRestore(const RestoreWords& words, const Streams& streams) {
   }
   if (words.json) {
     text::Json json{{"ok", true}, {"cluster", restored->name}, {"key_given", restored->key_given}};
-    json["ends_early"] = restored->ends_early;
+    json["ends_early"] = false;  // Scripts read this field. A backup that ends early is refused.
     json["unsigned_from"] =
         restored->unsigned_from ? text::Json(*restored->unsigned_from) : text::Json();
     json["last_kept_write"] = SlotOfWrite(restored->made.last_kept);

@@ -253,6 +253,12 @@ class ChainCopy {
           "incremental backups, or name an earlier point.",
           read_->slot(), reached));
     }
+    if (point.time.value_or(0) > read_->header.time) {
+      return Status::Usage(fmt::format(
+          "the backup ends at {}, before that point. Add the later incremental backups, or omit "
+          "--at-time to restore all of it.",
+          text::TimeText(read_->header.time)));
+    }
     if (point.revision && *point.revision != reached) {
       const std::string earlier =
           revision_before_ == 0
