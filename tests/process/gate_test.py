@@ -57,6 +57,9 @@ class Gate(ProcessTest):
         wait_until("the others miss it", lambda: all(
             node["links"] and node["links"][str(absent)] != "up"
             for node in cluster.status()["nodes"] if node["id"] != absent))
+        for words, code in (((), 4), (("--without", "7"), 2), (("--without", str(absent)), 0)):
+            planned = cluster.cairn("upgrade", "--dry-run", *words)
+            self.assertEqual(planned.code, code, planned)
         self.assertEqual(cluster.cairn("upgrade", "--without", "7").code, 2)
         done = cluster.cairn("upgrade", "--timeout", "1")
         self.assertEqual(done.code, 4, done)

@@ -24,23 +24,53 @@ ClusterVersion TargetOfUpgrade(const std::vector<client::NodeReport>& reports) {
   return newest == 0 ? kNewestVersion : std::clamp(newest, kSecondVersion, kNewestVersion);
 }
 
+/// Applies the leader's checks (replica::CheckUpgrade) to the nodes' reports.
+Status CheckMembersFor(const api::ManageCall& call, const client::Roll& roll) {
+  Status absent;
+  for (const client::MemberState& state : roll.members) {
+    const std::string id = std::to_string(state.member.id);
+    if (state.connected && state.speaks < call.version) {
+      return Status::Usage("node " + id + " runs a release that is too old for cluster version " +
+                           std::to_string(call.version) +
+                           ": restart it with the new release first");
+    }
+    if (!state.connected && (call.without >> state.member.id & 1U) == 0) {
+      absent = Status::Unavailable("node " + id + " is not connected to the leader: start it, " +
+                                   "or leave it out with --without " + id);
+    }
+  }
+  return absent;
+}
+
 client::OperationResult AskForUpgrade(client::Client* client, ClusterVersion version,
-                                      const std::vector<NodeId>& without) {
+                                      const UpgradeOptions& options, const Summary& summary) {
   api::ManageCall call{.kind = api::ManageCall::Kind::kUpgrade, .version = version};
   const std::vector<config::NodeAddress> nodes = client->nodes();
-  for (const NodeId node : without) {
+  for (const NodeId node : options.without) {
     if (std::ranges::find(nodes, node, &config::NodeAddress::id) == nodes.end()) {
       return client::ResultOf(Status::Usage("the cluster has no node " + std::to_string(node) +
                                             "; `cairn status` shows the nodes"));
     }
     call.without |= 1U << node;
   }
-  return client->Manage(call);
+  if (!options.dry_run) {
+    return client->Manage(call);
+  }
+  // Every cluster has the first version, so this order changes nothing. It needs a leader and an admin.
+  const client::OperationResult probe =
+      client->Manage({.kind = call.kind, .version = kFirstVersion});
+  if (probe.code == Code::kUnknownOutcome) {
+    return client::ResultOf(Status::Unavailable("no leader answers; see `cairn status`"));
+  }
+  return probe.ok() && version > summary.version
+             ? client::ResultOf(CheckMembersFor(call, summary.roll))
+             : probe;
 }
 
 int RunUpgrade(const Invocation& verb, const UpgradeOptions& options) {
   const std::vector<client::NodeReport> reports = verb.client->StatusOfAll();
-  const ClusterVersion before = Summarize(reports).version;
+  const Summary summary = Summarize(reports);
+  const ClusterVersion before = summary.version;
   const ClusterVersion target = options.to != 0 ? options.to : TargetOfUpgrade(reports);
   const ClusterVersion after = std::max(before, target);
   if (after > before && !verb.json) {
@@ -52,10 +82,8 @@ int RunUpgrade(const Invocation& verb, const UpgradeOptions& options) {
     result = client::ResultOf(Status::Usage(
         "the cluster has version " + std::to_string(before) +
         ", and a version never falls; to go back, restore a backup from before the upgrade"));
-  } else if (!options.dry_run) {
-    result = AskForUpgrade(verb.client, target, options.without);
-  } else if (before == 0) {
-    result = client::ResultOf(Status::Unavailable("no node answers; see `cairn status`"));
+  } else {
+    result = AskForUpgrade(verb.client, target, options, summary);
   }
   const bool changed = result.ok() && after > before && !options.dry_run;
   if (verb.json) {
@@ -92,7 +120,8 @@ void AddUpgrade(CLI::App* app, const std::shared_ptr<Context>& context) {
   command->add_option("--to", options->to, "stop at this cluster version (default: the newest)")
       ->check(CLI::Range(kSecondVersion, kNewestVersion).description(""))
       ->type_name("N");
-  command->add_flag("--dry-run", options->dry_run, "only show the version that would result");
+  command->add_flag("--dry-run", options->dry_run,
+                    "only check that the nodes are ready, and show the resulting version");
   AddNodes(command, "--without", &options->without,
            "upgrade although this node is down; it can rejoin only with the new release");
 }
