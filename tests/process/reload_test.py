@@ -102,9 +102,10 @@ class MissedFiles(ProcessTest):
 
     def test_a_revocation_that_misses_nodes_names_them_and_the_client(self):
         self.install(self.plain)
-        err = self.reload(0).err
+        err = self.reload(6).err
         self.assertEqual(err.count('still has client "ann"'), 3, err)
-        self.assertRegex(err, "warning: .* is not in effect on nodes 1, 2 and 3")
+        self.assertRegex(err, "reload: .* is not in effect on nodes 1, 2 and 3")
+        self.assertEqual([line["ok"] for line in self.reload(6, "--json").lines], [False] * 3)
         self.install(self.plain, 1, 3)
         self.assertRegex(self.reload(6).err, 'node 2: .*still has client "ann"')
         self.install(self.plain, 2)

@@ -71,10 +71,11 @@ int ReloadKeys(const Invocation& command) {
                    : std::vector<std::string>();
     if (!differences.empty()) {
       outdated.push_back(node);
+      code = code == Code::kOk ? Code::kIntegrity : code;
       message += "; compared with your file, this node " + text::JoinWords(differences);
     }
     if (command.json) {
-      const bool ok = reply.ok() && (differences.empty() || !nodes_differ);
+      const bool ok = reply.ok() && differences.empty();
       *command.streams.out << text::Dump({{"node", node},
                                           {"ok", ok},
                                           {"message", message},
@@ -85,7 +86,7 @@ int ReloadKeys(const Invocation& command) {
     }
   }
   if (!outdated.empty()) {
-    err << (nodes_differ ? "cairn keys reload: the nodes admit different clients. " : "warning: ")
+    err << "cairn keys reload: " << (nodes_differ ? "the nodes admit different clients. " : "")
         << client.cluster().path << " is not in effect on " << text::NodesText(outdated)
         << ". If that file is the current one, copy it to every node and reload again.\n";
   }
