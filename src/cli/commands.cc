@@ -27,7 +27,7 @@
 namespace cairn::cli {
 namespace {
 
-/// Returns 0 only if there is a leader with a majority.
+/// Returns 0 only if there is a leader with a majority, and no nodes are known to disagree.
 int RunStatus(const Invocation& verb) {
   const client::Survey survey = client::SurveyNodes(*verb.client);
   const Summary summary = Summarize(survey.members);
@@ -87,7 +87,8 @@ int FinishFault(const Invocation& verb, const std::string& name, const Result<st
 }
 
 void AddViews(CLI::App* app, const std::shared_ptr<Context>& context) {
-  AddVerb(app, context, "status", "Show the state of the nodes; exit code 4 without a majority",
+  AddVerb(app, context, "status",
+          "Show the nodes; exit code 4 without a majority, 6 if they disagree",
           std::make_shared<Words>(),
           [](const Invocation& verb, const Words&) { return RunStatus(verb); });
 
@@ -212,7 +213,8 @@ int RunClientShell(const Context& context, client::Client* client, NodeId node) 
     *streams.err << (left ? "goodbye\n" : "\ngoodbye\n");
     return 0;
   }
-  return Written(streams, shell.last_failure());
+  const int written = Written(streams, Code::kOk);
+  return written != 0 ? written : shell.exit_code();
 }
 
 void AddShell(CLI::App* app, const std::shared_ptr<Context>& context) {

@@ -34,7 +34,6 @@ int Finish(const Invocation& verb, const Asked& asked, const client::OperationRe
 }
 
 int AfterWrite(const Streams& streams, bool applied, int exit_code) {
-  constexpr int kExitApplied = 8;
   if (!applied || exit_code == 0) {
     return exit_code;
   }
@@ -53,7 +52,8 @@ int FinishOrder(const Invocation& verb, const std::string& name, const OrderOutc
   if (!verb.json && !outcome.result.ok()) {
     *verb.streams.err << "cairn " << name << ": " << outcome.result.message << "\n";
   }
-  return Written(verb.streams, outcome.result.code);
+  const int code = Written(verb.streams, outcome.result.code);
+  return outcome.is_partial ? kExitApplied : code;
 }
 
 }  // namespace cairn::cli

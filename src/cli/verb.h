@@ -37,6 +37,7 @@ struct Words {
   // Ranges of keys.
   bool prefix = false;
   bool from_key = false;
+  bool all = false;
   bool descending = false;
   std::string end;
   api::RangeCall range;

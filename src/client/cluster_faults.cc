@@ -92,14 +92,15 @@ Result<std::string> Partition(Client& client, const std::vector<NodeId>& nodes) 
   }
   std::set<NodeId> others = members;
   std::erase_if(others, [&side](NodeId node) { return side.contains(node); });
-  std::string report = text::NodesText(side) + (side.size() == 1 ? " is" : " are") +
-                       " cut off from " + text::NodesText(others);
+  const std::string report = text::NodesText(side) + (side.size() == 1 ? " is" : " are") +
+                             " cut off from " + text::NodesText(others);
   for (const NodeId a : side) {
     for (const NodeId b : others) {
       sender.SetLink(FaultKind::kFailLink, a, b);
       if (sender.down.contains(a) && sender.down.contains(b)) {
-        report += "\n" + text::NodesText(std::set{a, b}) +
-                  " are both down, so their link is not cut; repeat the command when one runs";
+        sender.failure = Status::Unavailable(
+            text::NodesText(std::set{a, b}) +
+            " are both down, so their link is not cut; repeat the command when one runs");
       }
     }
   }

@@ -26,6 +26,7 @@ struct NodeErasure {
   std::string erasing = {};
   Micros changed_at = 0;
   std::vector<std::string> leftovers = {};
+  std::string archive = {};
 
   void Update(const NodeReport& node, Micros now) {
     missed = node.report ? 0 : missed + 1;
@@ -42,6 +43,7 @@ struct NodeErasure {
     }
     is_awaited = !erasing.empty() && now - changed_at < kErasureStallTimeout;
     leftovers = {FilesOfNote(*node.report, api::NoteCode::kLeftovers)};
+    archive = FilesOfNote(*node.report, api::NoteCode::kArchiveOnly);
     if (!erasing.empty()) {
       leftovers.push_back(erasing + ": it is still erasing them, as `cairn status` shows");
     }
@@ -78,7 +80,7 @@ std::vector<Leftover> AwaitErasure(Client& client, const std::vector<Unpruned>& 
   std::vector<Leftover> leftovers;
   for (const auto& [node, erasure] : erasures) {
     for (const std::string& files : erasure.leftovers) {
-      leftovers.push_back({node, files});
+      leftovers.push_back({node, files, files == erasure.archive});
     }
   }
   return leftovers;

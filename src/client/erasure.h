@@ -11,7 +11,8 @@ namespace cairn::client {
 /// Files of a node that may still contain pruned values.
 struct Leftover {
   NodeId node = 0;
-  std::string files = {};  ///< Their paths, and the next step.
+  std::string files = {};   ///< Their paths, and the next step.
+  bool is_archive = false;  ///< The files are the archive, whose purpose is to keep pruned blocks.
 };
 
 /// Waits until each node but the `unpruned` ones has finished, is silent, or has made no progress for a

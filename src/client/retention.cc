@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text/duration.h"
+#include "base/text/mistake.h"
 #include "base/text/text.h"
 #include "client/roll.h"
 
@@ -125,7 +126,7 @@ Result<RetentionPolicy> ParsePolicy(std::string_view word, bool drop_hashes) {
   }
   const std::optional<Micros> period = text::ParseDuration(word);
   if (!period) {
-    return Status::Usage(text::Quote(word) +
+    return Status::Usage(text::QuoteUnlessSecret(word) +
                          " is not a policy; write all, compacted, or a period with the units s, m "
                          "(minutes), h or d, such as 30d or 1h30m; nothing was changed");
   }

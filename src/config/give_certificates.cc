@@ -37,7 +37,7 @@ bool IsThere(const std::string& path) {
 
 Status CheckOrder(const CertificateOrder& order) {
   for (const std::string& name : order.clients) {
-    if (const Status status = keys::CheckName(name); !status.ok()) {
+    if (const Status status = keys::CheckNewName(name); !status.ok()) {
       return Status::Usage(Quoted(name) + " can't be a client: " + status.message());
     }
     if (name == "ca" || keys::IsNameOfANode(name)) {

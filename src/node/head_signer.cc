@@ -167,10 +167,15 @@ void HeadSigner::SayWhoIsTheCluster() {
 void HeadSigner::ListNotes(api::StatusReport* report) const {
   const replica::Heads& heads = replica_->heads();
   for (const auto& [node, words] : heads.forks()) {
-    report->notes.push_back("THE HISTORY FORKS: " + words);
+    report->AddNote(api::NoteCode::kDivergence, "THE HISTORY FORKS: " + words);
   }
   for (const auto& [node, mismatch] : replica_->statements().mismatches()) {
-    report->notes.push_back("THE STATES DIFFER: " + mismatch.message);
+    if (mismatch.is_repaired) {
+      report->notes.push_back("node " + std::to_string(node) +
+                              " had a wrong state and agrees again; check its memory and disk");
+    } else {
+      report->AddNote(api::NoteCode::kDivergence, "THE STATES DIFFER: " + mismatch.message);
+    }
   }
   if (heads.lost()) {
     report->AddNote(api::NoteCode::kLostProofs, api::Describe(*heads.lost()));

@@ -26,7 +26,7 @@ class Load:
         self.words = ["--node", ",".join(map(str, nodes)), "--clients", str(clients)]
 
     def start(self, seconds, runs):
-        words = [PROGRAM, "bench", "--json", "--warmup", "1", *self.words]
+        words = [PROGRAM, "bench", "--json", "--keep", "--warmup", "1", *self.words]
         words += ["--seconds", str(seconds), "--runs", str(runs)]
         environment = clean_environment(CAIRN_CONFIG=self.cluster.config)
         return self.cluster.adopt(

@@ -34,7 +34,7 @@ void ReadCommandLine(const text::Line& line, cli::ExportReader* exports) {
     (void)api::ParseTraceKinds(command->arguments);
   }
   (void)terminal::ParseWords(line.text, &wrong_at);
-  (void)cli::ParseOperation(line, cli::SecondKey::kIsMistake);
+  (void)cli::ParseOperation(line);
   if (Result<text::Json> parsed = text::ParseJson(line.text, &wrong_at); parsed.ok()) {
     text::Json document = std::move(parsed).value();
     if (cli::ExportReader::IsKeyMap(document)) {
@@ -102,7 +102,8 @@ std::vector<std::string> CommandSamples(std::uint64_t seed) {
   return {
       "Operation(put, \"a\\x41\", {\"b\": [1]})\r\nfailLink(P1, " + number + ")\ntrace paxos\n",
       "value(\"a\") = \"1\"\nmod(\"b\") > \"" + number +
-          "\"\n\nput a 2 --prev-kv\ndel a b\n\n# else\nget a --prefix --limit 3\n",
+          "\"\n\nput a 2 --prev-kv\ndel a --to b\ndel '' --prefix --all\n\n# else\nget a --prefix "
+          "--limit 3\n",
       R"({"compare":[{"key":"b","version":3,"is":">"}],"then":[{"put":"a","value":"2"},{"txn":{"else":[{"del":"b","to":"c"}]}}]})",
       R"([{"key":"a/"},{"key":"a/b","flags":0,"value":"Z3JlZW4="},{"key":"c","value":"Rome"}])",
       R"({"app/city":"New York","app/port":8080})",

@@ -534,7 +534,7 @@ class Cluster:
 
     def status(self):
         done = self.cairn("status", "--json")
-        assert done.code in (0, 2, 4), done  # 2: a node is none of this cluster
+        assert done.code in (0, 2, 4, 6), done  # 2: a node is none of this cluster; 6: they differ
         return done.json
 
     def chain(self, node_id):

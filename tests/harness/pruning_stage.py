@@ -38,7 +38,9 @@ class PruningStage:
 
     def prune(self):
         """Returns the base, when all nodes that run have it."""
-        base = self.ok("prune", "--yes", "--json").json["base"]
+        done = self.cluster.cairn("prune", "--yes", "--json", *TIMEOUT)
+        assert done.code in (0, 8), done  # 8: a node is stopped, or has files in quarantine
+        base = done.json["base"]
         for node_id in self.cluster.running():
             wait_until(f"node {node_id} has the base {base}",
                        lambda n=node_id: report_of(self.cluster, n)["base"] >= base)

@@ -96,7 +96,10 @@ class Erasure(ProcessTest):
         self.ok("del", "secret")
         cluster.settle()
         cluster[3].stop()
-        self.assertEqual(self.ok("prune", "--yes", "--json").json["pending_nodes"], [3])
+        done = cluster.cairn("prune", "--yes", "--json")
+        self.assertEqual((done.code, done.json["ok"], done.json["pending_nodes"]), (8, False, [3]))
+        done = cluster.cairn("client", "1", stdin=f"prune {cluster.name}".encode())
+        self.assertEqual(done.code, 8, done)
         cluster.start(3)
         cluster[3].says("has erased the values")
         self.assertEqual(files_with(cluster[3], secret), [])
@@ -105,11 +108,14 @@ class Erasure(ProcessTest):
         self.assertNotIn("erasing", str(report_of(cluster, 3)["notes"]))
         self.assertNotIn("has erased the values", cluster[3].log())
 
-    def test_the_quarantine_and_the_archive_are_named(self):
+    def test_the_quarantine_and_the_archive_are_named_and_only_the_quarantine_fails(self):
         cluster = self.cluster = self.make_cluster(1)
         archive, quarantine = cluster.directory / "archive", cluster[1].data / "quarantine"
         cluster.server_words = ("--archive", str(archive))
         cluster.form()
+        self.assertIn(f"pruned values in {archive}: ", self.ok("prune", "--yes").text)
         (quarantine / "state-1").mkdir(parents=True)
-        self.assertRegex(self.ok("prune", "--yes").text,
+        done = cluster.cairn("prune", "--yes")
+        self.assertEqual(done.code, 8, done)
+        self.assertRegex(done.text,
                          f"node 1 may still have pruned values in {quarantine}: .*; in {archive}: ")

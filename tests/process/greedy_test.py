@@ -91,7 +91,7 @@ class GreedyMemory(_GreedyCase):
 
     def test_a_thousand_readers_of_large_values_are_served_and_leave_no_memory_taken(self):
         load = ["--op", "get", "--node", "all", "--value-size", str(len(VALUE)), "--keys", "4"]
-        load += ["--warmup", "0", "--timeout", "60"]
+        load += ["--warmup", "0", "--timeout", "60", "--keep"]
         done = self.cluster.cairn("bench", *load, "--fill", "--clients", "4", "--seconds", "0.1")
         self.assertEqual(done.code, 0, done)
         before = {node_id: self.megabytes(node_id) for node_id in self.cluster.nodes}

@@ -43,7 +43,8 @@ class TypedCommands(SharedClusterTest):
         return self.cluster.cairn(*words, stdin=text if isinstance(text, bytes) else text.encode())
 
     def setUp(self):
-        self.feed('del "" --prefix\nput color green\nput billing 1\nput "annual report" 1', "batch")
+        self.feed('del ! --from-key\nput color green\nput billing 1\nput "annual report" 1',
+                  "batch")
         self.before = self.store()
 
     def store(self):
@@ -74,11 +75,26 @@ class TypedCommands(SharedClusterTest):
         self.assert_refused(done, "line 1, column 12: ", 'quotes: "annual report"', "--to END")
         self.assertIn("3 keys deleted", self.feed("del annual --to c\ndel color", "batch").err)
 
-    def test_a_transaction_says_that_nothing_ran_or_that_many_keys_went(self):
-        done = self.feed('value("color") = "green"\n\n\nput a 1\n', "txn")
-        self.assertEqual((done.code, self.store()), (0, self.before))
-        self.assertIn("the condition holds; no operation ran", done.err)
-        self.assertIn("3 keys deleted", self.feed("\ndel annual report", "txn").err)
+    def test_a_second_empty_line_does_not_move_a_put_into_the_else_branch(self):
+        for text in ('value("color") = "red"\n\n\nput a 1\n', "\nput a 1\n\nput b 2\n"):
+            self.assert_refused(self.feed(text, "txn"), "line 4, ", "remove an empty line")
+
+    def test_a_range_in_a_transaction_needs_an_option(self):
+        self.assert_refused(self.feed("\ndel annual report", "txn"), '"annual report"', "--to END")
+        self.assertIn("3 keys deleted", self.feed("\ndel annual --to report", "txn").err)
+
+    def test_a_delete_from_the_empty_key_needs_a_word_of_its_own(self):
+        for option in ("--prefix", "--from-key", "--to=z"):
+            self.assert_refused(self.feed("", "del", "", option), "--all")
+            for command in ("txn", "batch"):
+                self.assert_refused(self.feed(f'\ndel "" {option}', command), "--all")
+        self.assert_refused(self.feed('{"del": "", "prefix": true}', "batch"), '"all": true')
+        self.assert_refused(self.feed("", "del", "color", "--all"), "--all is only for")
+        for text, *words in (("", "del", "", "--prefix", "--all"),
+                             ('del "" --prefix --all', "batch"),
+                             ('{"del": "", "prefix": true, "all": true}', "batch")):
+            self.cluster.put("k", "v")
+            self.assertEqual((self.feed(text, *words).code, self.store()), (0, {}))
 
     def test_what_word_processors_write_is_refused_by_name(self):
         for words, text, cause in (

@@ -18,7 +18,7 @@ class MovingBase(ProcessTest):
         self.assertEqual(cluster.cairn("batch", stdin=lines.encode()).code, 0)
         writer = Writer(cluster, 1, itertools.repeat("put steady 1"), 60)
         self.addCleanup(writer.finish)
-        self.assertEqual(cluster.cairn("retain", "1s").code, 0)
+        self.assertEqual(cluster.cairn("retain", "1s", "--yes").code, 0)
         cluster[1].says("has moved its base")
 
         done = cluster.cairn("history", "k/000007", "--json")

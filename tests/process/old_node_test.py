@@ -79,6 +79,7 @@ class OldNode(ProcessTest):
             cluster[node_id].says("node 1 at .* has another chain than this node")
         cluster[1].says("node . at .* has another chain than this node")
         wait_until("status names it", lambda: "1 forked" in cluster.cairn("status").text)
+        self.assertEqual(cluster.cairn("status").code, 6)
         cluster.put("here", "beside the other chain")
         self.assertIsNone(cluster.get("there", "--node", "2"))
         self.assertEqual(cluster.running(), [1, 2, 3])

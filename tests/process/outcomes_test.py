@@ -54,7 +54,7 @@ class AppliedWrites(SharedClusterTest):
         self.assertEqual(self.cluster.cairn("del", "a", "--json", wrap=FULL_OUTPUT).code, 1)
 
     def test_the_other_branch_of_a_transaction_is_a_write_too(self):
-        text = b'value("absent") = "x"\n\n\nput other 1\n'
+        text = b'value("absent") = "x"\n\nget absent\n\nput other 1\n'
         self.assertEqual(self.cluster.cairn("txn", "--json", stdin=text).code, 3)
         self.assertEqual(self.cluster.cairn("txn", "--json", stdin=text, wrap=FULL_OUTPUT).code, 8)
 

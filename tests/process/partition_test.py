@@ -44,6 +44,7 @@ class Partition(ProcessTest):
         self.cluster = self.make_cluster(3).form()
         self.cluster.kill(2, 3)
         done = self.cluster.cairn("client", "1", stdin=b"fault partition 1,2\n")
+        self.assertEqual(done.code, 4, done)
         self.assertIn("nodes 2 and 3 are both down, so their link is not cut", done.text)
         self.cluster.start(3)
         self.await_cuts({1: [3], 3: [1]})

@@ -182,7 +182,7 @@ class PowerLoss(ProcessTest):
             ]
             if number > 0:
                 done = cluster.cairn("prune", "--yes", "--timeout", "60")
-                self.assertEqual(done.code, 0, done)
+                self.assertIn(done.code, (0, 8), done)  # 8: a torn write is in quarantine
             for writer in writers:
                 writer.wait_for(30)
             cluster.kill()

@@ -6,6 +6,7 @@ import os
 import re
 import signal
 import subprocess
+import time
 import urllib.request
 
 from harness.case import ProcessTest, report_of, steady_leader
@@ -39,8 +40,9 @@ class RetentionVerbs(ProcessTest):
         old = cluster.put("color", "green")["revision"]
         newest = cluster.put("color", "red")["slot"]
         self.assertEqual(self.cairn("retain", "--key", key).text, "retain all\n")
-        self.cairn("retain", "1s", "--key", key, code=7)
+        self.cairn("retain", "1s", "--yes", "--key", key, code=7)
         self.cairn("prune", "--yes", "--key", key, code=7)
+        self.cairn("upgrade", "--dry-run", "--key", key, code=7)
         self.cairn("prune", stdin=b"another\n", code=2)
         self.assertEqual(cluster.get("color", "--at", str(old)), b"green")
 
@@ -63,6 +65,22 @@ class RetentionVerbs(ProcessTest):
         self.assertIn(down, again["pending_nodes"])
         self.assertEqual(console.ask("retain 12h")["retain_seconds"], 12 * 3600)
         wait_until("it shows the policy", lambda: console.ask("retain")["retain"] == "period")
+
+    def test_a_period_that_deletes_existing_blocks_needs_the_name_of_the_cluster(self):
+        cluster = self.cluster = self.make_cluster(1).form()
+        name = cluster.name.encode() + b"\n"
+        self.assertIn("older than 6 minutes", self.cairn("retain", "6m").err)
+        self.cairn("retain", "all")
+        time.sleep(1.1)  # Block 1 must be older than the period.
+        self.assertRegex(self.cairn("retain", "1s", code=2).err, "deletes .* older than 1 second:")
+        self.cairn("retain", "1s", stdin=b"yes\n", code=2)
+        self.cairn("client", "1", stdin=b"retain 1s\n", code=2)
+        self.assertEqual(self.cairn("retain").text, "retain all\n")
+        self.cairn("retain", "1s", stdin=name)
+        self.cairn("retain", "1s")  # The same period deletes nothing more.
+        self.cairn("retain", "all")
+        self.cairn("client", "1", stdin=b"retain 1s " + name)
+        self.assertEqual(self.cairn("retain").text, "retain 1s\n")
 
     def test_ctrl_c_in_a_pruning_says_that_the_order_stands(self):
         cluster = self.cluster = self.make_cluster(1)

@@ -84,6 +84,15 @@ class MisplacedSecrets(ProcessTest):
             self.cluster.config.write_text(wrong)
             self.check("status", message="cluster.toml:")
 
+    def test_a_token_in_place_of_a_lease_id_or_a_name(self):
+        before = self.cluster.config.read_text()
+        for words in (("put", "a", "b", "--lease"), ("lease", "ttl"), ("lease", "revoke"),
+                      ("lease", "keep-alive"), ("retain",), ("keys", "token", "--add"),
+                      ("keys", "new", "--add"), ("keys", "certs")):
+            self.check(*words, self.token)
+        self.check("txn", stdin=f"\nput a b --lease={self.token}".encode())
+        self.assertEqual(self.cluster.config.read_text(), before)
+
     def test_a_file_with_a_token_as_input(self):
         self.check("import", "-", "--out", "new", stdin=self.token.encode())
         self.cluster.form()

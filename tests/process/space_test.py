@@ -155,7 +155,7 @@ class PendingCheckpoints(Writes, ProcessTest):
 
     def assert_prunes_without_alarm(self):
         self.cluster.start()
-        self.ok("retain", "1s")
+        self.ok("retain", "1s", "--yes")
         self.cluster[3].says("has moved its base|has installed the checkpoint")
         self.ok("retain", "all")
         self.past.check(3)

@@ -41,6 +41,13 @@ class Transactions(SharedClusterTest):
         self.assertEqual(self.txn('{"then": [{"del": "unset", "to": ""}]}').code, 2)
         self.assertEqual(self.cluster.get("unset"), b"kept")
 
+    def test_a_benchmark_deletes_its_own_keys_unless_it_is_to_keep_them(self):
+        self.cluster.put("bench-mark", "mine")
+        for words, count in ((("--fill",), 1), (("--fill", "--keep"), 21), (("--op", "get"), 21), ((), 1)):
+            done = self.cluster.cairn("bench", "--keys", "20", "--warmup", "0", "--seconds", "0.1", *words)
+            self.assertEqual(done.code, 0, done)
+            self.assertEqual(self.cluster.cairn("get", "bench-", "--prefix", "--count").text, f"{count}\n")
+
     def test_a_long_value_is_shown_whole(self):
         value = "long" * 100
         self.cluster.put("whole", value)
@@ -51,11 +58,17 @@ class Transactions(SharedClusterTest):
         lines = "".join(f"put {key} {value}\n" for key in keys)
         self.assertEqual(self.cluster.cairn("batch", stdin=lines.encode()).code, 0)
 
-    def test_a_result_without_room_is_completed_or_says_so(self):
+    def test_a_result_without_room_is_completed_or_fails(self):
         keys = [f"cut/{number:04}" for number in range(1000)]
         self.fill(keys, "v" * 1000)
-        self.assertIn("not complete", self.txn("\nget cut/ --prefix\n").err)
-        self.assertNotIn("not complete", self.txn("\nget cut/ --prefix --limit 3\n").err)
+        for command in ("txn", "batch"):
+            for options, count in (("", 1000), ("--limit 3", 3), ("--limit 900", 900)):
+                done = self.cluster.cairn(command, stdin=f"\nget cut/ --prefix {options}".encode())
+                self.assertEqual((done.code, done.text.count("\n")), (0, count), done.err)
+            write = b'{"then": [{"put": "beside", "value": ""}, {"get": "cut/", "prefix": true}]}'
+            done = self.cluster.cairn(command, "--json", stdin=write)
+            self.assertEqual((done.code, done.lines[-1]["ok"]), (8, False), done.err)
+            self.assertIn("not complete", done.lines[-1]["message"])
         deleted = self.cluster.cairn("del", "cut/", "--prefix", "--prev", "--json").json
         self.assertEqual([entry["key"] for entry in deleted["previous"]], keys)
 
@@ -68,7 +81,8 @@ class Transactions(SharedClusterTest):
         for number in range(9):
             self.assertEqual(self.cluster.cairn("put", f"big/{number}", "-", stdin=value).code, 0)
         with self.subTest("a count"):
-            self.assertIn("8 MiB", self.txn("\nget big/ --prefix --count\n").err)
+            self.assertEqual(self.txn("\nget big/ --prefix --count\n").text, "9\n")
+            self.assertIn("8 MiB", self.txn("\nput beside 1\nget big/ --prefix --count\n").err)
         with self.subTest("a put with an option"):
             refused = self.cluster.cairn("put", "big/0", "-", "--prev", stdin=bytes(1552 << 10))
             self.assertIn("keys, values and options", refused.err)

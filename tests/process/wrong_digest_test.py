@@ -77,6 +77,24 @@ class WrongDigest(_WrongState):
         self.assertEqual(cluster.stop(), [0, 0, 0])
         cluster.verify_all()
 
+    def test_status_fails_until_the_wrong_node_agrees_again(self):
+        cluster, node = self.cluster, self.cluster[2]
+        self.falsify(2)
+        (node.data / "quarantine").write_text("This file keeps the node from rebuilding its state.")
+
+        def is_reported():
+            cluster.cairn("get", "last", "--node", "1", "--proof", cluster.directory / "proof")
+            (cluster.directory / "proof").unlink(missing_ok=True)
+            return "THE STATES DIFFER" in cluster.cairn("status").text
+
+        wait_until("status reports the difference", is_reported)
+        self.assertEqual(node.wait_exit(), 1)
+        self.assertEqual(cluster.cairn("status").code, 6)
+        (node.data / "quarantine").unlink()
+        node.start()
+        wait_until("status passes", lambda: cluster.cairn("status").code == 0)
+        self.assertNotIn("THE STATES DIFFER", cluster.cairn("status").text)
+
     def test_a_follower_that_has_never_pruned(self):
         wrong = self.cluster.follower()
         self.falsify(wrong)

@@ -199,8 +199,13 @@ class JsonReader {
                     .count_only = Flag(json, "count_only")};
     }
     if (json.is_object() && json.contains("del")) {
-      Expect(json, {"del", "to", "prefix", "from_key", "previous"}, "a del");
-      return TxnDelete{.keys = Span(json, "del"), .previous = Flag(json, "previous")};
+      Expect(json, {"del", "to", "prefix", "from_key", "all", "previous"}, "a del");
+      TxnDelete del{.keys = Span(json, "del"), .previous = Flag(json, "previous")};
+      if (const Status meant = CheckDeleteAll(del.keys, Flag(json, "all"), R"("all": true)");
+          !meant.ok()) {
+        Fail(meant.message());
+      }
+      return del;
     }
     if (json.is_object() && json.contains("txn") && depth > 0) {
       Expect(json, {"txn"}, "a transaction within");
@@ -261,7 +266,7 @@ struct ShowOperation {
   Json operator()(const TxnDelete& del) const {
     Json json;
     PutSpan(del.keys, "del", &json);
-    PutFlags({{"previous", del.previous}}, &json);
+    PutFlags({{"all", del.keys.from.empty() && del.keys.to}, {"previous", del.previous}}, &json);
     return json;
   }
   Json operator()(const api::Transaction& within) const {
@@ -278,6 +283,15 @@ Json BranchJson(const std::vector<api::TxnOperation>& operations) {
 }
 
 }  // namespace
+
+Status CheckDeleteAll(const api::KeySpan& keys, bool all, const std::string& option) {
+  if (all == (keys.from.empty() && keys.to.has_value())) {
+    return Status::Ok();
+  }
+  return Status::Usage(all ? option + " is only for a range whose key is empty"
+                           : "the key is empty, so this range may delete every key; add " + option +
+                                 " if you mean that");
+}
 
 Result<api::Transaction> ReadTransaction(const Json& json) { return JsonReader().Read(json); }
 

@@ -18,6 +18,9 @@ namespace cairn::json {
 
 /// Usage, with a sentence, if the JSON has another form.
 [[nodiscard]] Result<api::Transaction> ReadTransaction(const text::Json& json);
+/// An unset variable becomes an empty key, whose range may be the whole store. So a delete of such a range
+/// needs `all`, and no other delete may have it. `option` is how the user writes `all`.
+[[nodiscard]] Status CheckDeleteAll(const api::KeySpan& keys, bool all, const std::string& option);
 [[nodiscard]] text::Json TransactionJson(const api::Transaction& transaction);
 /// Fields: succeeded results. Each result has count, more and entries.
 [[nodiscard]] text::Json ResultJson(const api::TxnResult& result);

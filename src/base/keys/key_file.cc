@@ -147,6 +147,13 @@ Status CheckName(std::string_view name) {
                    "the name of a key must have 1 to 64 letters, digits, '.', '-', '_' and '@'");
 }
 
+Status CheckNewName(std::string_view name) {
+  return MayBeSecret(name)
+             ? Status::Usage(
+                   "the name looks like a token or a key; give the name of a client, such as app")
+             : CheckName(name);
+}
+
 KeyFile NewKeyFile(const std::string& name) {
   KeyFile keys{name, NewLinkKeys(), {}, {}};
   randombytes_buf(keys.signing_seed.bytes.data(), keys.signing_seed.bytes.size());

@@ -30,6 +30,8 @@ struct KeyFile {
 [[nodiscard]] KeyFile NewKeyFile(const std::string& name);
 /// Usage if it is no such name.
 [[nodiscard]] Status CheckName(std::string_view name);
+/// Also refuses a name that looks like a token, because names are written to files and logs.
+[[nodiscard]] Status CheckNewName(std::string_view name);
 
 /// Reads a key file. Usage, with what to do, if it does not exist, is no key file, or is open to
 /// others, or if it or a symbolic link in its place belongs neither to this user nor to root.

@@ -10,11 +10,13 @@
 #include <memory>
 #include <utility>
 
+#include "api/ops/delete_range.h"
 #include "base/common/limits.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
 #include "cli/invocation.h"
 #include "cli/load/report.h"
+#include "cli/locks/end_signal.h"
 #include "cli/render/summary.h"
 #include "client/roll.h"
 #include "net/wire/tcp.h"
@@ -28,6 +30,8 @@ constexpr double kLongestSeconds = 86'400;
 constexpr int kMostRuns = 1000;
 /// Enough to fill blocks of the largest size.
 constexpr std::uint32_t kFillClients = 512;
+constexpr char kBenchInterrupted[] =
+    "\ncairn bench: interrupted; `cairn del bench-0 --prefix` deletes the keys that it wrote\n";
 
 Micros ToMicros(double seconds) { return static_cast<Micros>(seconds * 1e6); }
 
@@ -80,6 +84,8 @@ class Bench {
   Status Prepare();
   /// Executes all runs. Not ok if a run could not start.
   Status Run();
+  /// Deletes the key space if a run has written to it.
+  Status DeleteKeys();
   [[nodiscard]] Code worst() const { return worst_; }
 
  private:
@@ -98,6 +104,7 @@ class Bench {
   config::Cluster cluster_;  // with the members in place of the file's nodes
   load::LoadOptions options_;
   bool progress_ = false;
+  bool has_written_ = false;
   Code worst_ = Code::kOk;
 };
 
@@ -171,6 +178,25 @@ Status Bench::Run() {
   return Status::Ok();
 }
 
+Status Bench::DeleteKeys() {
+  if (!has_written_ || command_.keep) {
+    return Status::Ok();
+  }
+  std::string first;
+  std::string last;
+  load::LoadWork::SetKey(0, &first);
+  load::LoadWork::SetKey(command_.keys - 1, &last);
+  client::Client client(file_, {.timeout = options_.timeout}, streams_.environment(file_));
+  ops::DeleteRange op(client.FreshSession(), {.keys = {first, api::KeyAfter(last)}},
+                      ops::DeleteRange::Steps::kIfNeeded, client.PatientTerms());
+  const client::OperationResult result = client.Drive(op, [] { return true; });
+  return result.ok() ? Status::Ok()
+                     : Status::Other(
+                           "the benchmark's keys may remain, and `cairn del bench-0 --prefix` "
+                           "deletes them: " +
+                           result.message);
+}
+
 Status Bench::RunSeries(const load::LoadOptions& options) {
   std::vector<load::BenchRun> runs;
   for (int number = 1; number <= command_.runs; ++number) {
@@ -222,6 +248,7 @@ Result<load::BenchRun> Bench::RunOnce(const std::string& op, const load::LoadOpt
   if (!result.ok()) {
     return result.status();
   }
+  has_written_ = has_written_ || options.op != load::LoadOp::kGet;
   run.result = std::move(result).value();
   return run;
 }
@@ -245,18 +272,24 @@ int RunBench(const BenchCommand& command, const GlobalOptions& global, const Str
   Bench bench(command, global, streams);
   Status status = bench.Prepare();
   if (status.ok()) {
+    SayAtEnd(kBenchInterrupted);
     status = bench.Run();
+  }
+  const Status deleted = bench.DeleteKeys();
+  if (!deleted.ok()) {
+    *streams.err << "cairn bench: " << deleted.message() << "\n";
   }
   if (!status.ok()) {
     return Refuse(streams, global.json, "bench", status);
   }
-  return Written(streams, bench.worst());
+  const int code = Written(streams, bench.worst());
+  return code == 0 && !deleted.ok() ? kExitApplied : code;
 }
 
 void AddBench(CLI::App* app, GlobalOptions* global, int* exit_code, const Streams& streams) {
   auto command = std::make_shared<BenchCommand>();
   CLI::App* verb = app->add_subcommand(
-      "bench", "Measure a running cluster; it writes keys that begin with bench-");
+      "bench", "Measure a running cluster; it writes and then deletes keys that begin with bench-");
   AddGlobalOptions(verb, global);
   verb->add_option("--op", command->op,
                    "the operation; gets are linearizable, and mix is half of each (default: put)")
@@ -296,6 +329,7 @@ void AddBench(CLI::App* app, GlobalOptions* global, int* exit_code, const Stream
       ->check(CLI::Range(1, kMostRuns))
       ->type_name("N");
   verb->add_flag("--fill", command->fill, "put every key of the key space first");
+  verb->add_flag("--keep", command->keep, "do not delete the keys at the end");
   verb->callback([=] { *exit_code = RunBench(*command, *global, streams); });
 }
 

@@ -24,6 +24,7 @@ struct BenchCommand {
   double seconds = 10;
   int runs = 1;
   bool fill = false;
+  bool keep = false;
 };
 
 /// Runs the benchmark. The exit code is 0 if no operation failed, else that of the most frequent

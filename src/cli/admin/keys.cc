@@ -80,7 +80,7 @@ Result<std::string> AddToClusterFile(const KeyWords& words, const std::string& s
 }
 
 Status New(const KeyWords& words, const Streams& streams) {
-  if (Status status = keys::CheckName(words.name); !status.ok()) {
+  if (Status status = keys::CheckNewName(words.name); !status.ok()) {
     return status;
   }
   const keys::KeyFile keys = keys::NewKeyFile(words.name);
@@ -135,7 +135,7 @@ Status Token(const KeyWords& words, const Streams& streams) {
   const std::string hash = chain::Sha256(token).Hex();
   Result<std::string> added = std::string();
   if (!words.name.empty()) {
-    const Status valid = keys::CheckName(words.name);
+    const Status valid = keys::CheckNewName(words.name);
     added = valid.ok() ? AddToClusterFile(words, "token_sha256", hash) : valid;
   }
   if (!added.ok()) {

@@ -25,12 +25,12 @@ struct RetentionWords {
 };
 
 /// The first line of the input; empty if it can't be read.
-std::string AskForClusterName(const Invocation& verb) {
-  *verb.streams.err
-      << "This deletes all blocks of cluster " << text::Quote(verb.client->cluster().name)
-      << " up to now: old revisions, and the record of who wrote what. The current keys are "
-         "kept.\nType the name of the cluster to continue; anything else cancels: "
-      << std::flush;
+std::string AskForClusterName(const Invocation& verb, const std::string& blocks) {
+  *verb.streams.err << "This deletes all blocks of cluster "
+                    << text::Quote(verb.client->cluster().name) << " " << blocks
+                    << ": old revisions, and the record of who wrote what. The current keys are "
+                       "kept.\nType the name of the cluster to continue; anything else cancels: "
+                    << std::flush;
   const Result<std::string> typed = verb.streams.read_some(kMostTypedNameBytes);
   if (!verb.streams.to_terminal || !typed.ok() || !typed->ends_with('\n')) {
     *verb.streams.err << "\n";
@@ -39,8 +39,16 @@ std::string AskForClusterName(const Invocation& verb) {
   return std::string(reader.Next().value_or(text::Line{}).text);
 }
 
+int AskAndRetain(const Invocation& verb, const RetentionWords& words) {
+  const AskForName ask = words.yes ? AskForName() : std::bind_front(AskForClusterName, verb);
+  const auto note = [&verb](const std::string& text) { *verb.streams.err << text << "\n"; };
+  return FinishOrder(verb, "retain",
+                     OrderRetain(verb.client, words.policy, words.drop_hashes, ask, note));
+}
+
 int AskAndPrune(const Invocation& verb, const RetentionWords& words) {
-  const std::string name = words.yes ? verb.client->cluster().name : AskForClusterName(verb);
+  const std::string name =
+      words.yes ? verb.client->cluster().name : AskForClusterName(verb, "up to now");
   const auto progress = [&verb](const std::string& step) {
     SayAtEnd(kPruneInterrupted);  // The first step comes right before the order is sent.
     *verb.streams.err << "cairn prune: " << step << "\n" << std::flush;
@@ -54,10 +62,8 @@ void AddRetentionCommands(CLI::App* app, const std::shared_ptr<Context>& context
   auto words = std::make_shared<RetentionWords>();
   CLI::App* retain =
       AddVerb(app, context, "retain", "Show or set which blocks the cluster keeps",
-              std::make_shared<Words>(), [words](const Invocation& verb, const Words&) {
-                return FinishOrder(verb, "retain",
-                                   OrderRetain(verb.client, words->policy, words->drop_hashes));
-              });
+              std::make_shared<Words>(),
+              [words](const Invocation& verb, const Words&) { return AskAndRetain(verb, *words); });
   // An empty word must be refused, and not read as no word.
   const auto take = [words](const CLI::results_t& typed) {
     words->policy = typed.at(0);
@@ -71,6 +77,7 @@ void AddRetentionCommands(CLI::App* app, const std::shared_ptr<Context>& context
   retain->add_flag(
       "--drop-hashes", words->drop_hashes,
       "delete the hashes of pruned blocks too; their receipts can't be refreshed then");
+  retain->add_flag("--yes", words->yes, "do not ask before a period deletes existing blocks");
 
   CLI::App* prune = AddVerb(
       app, context, "prune", "Delete all blocks up to now, and keep the present keys; for admins",

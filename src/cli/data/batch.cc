@@ -18,6 +18,7 @@
 #include "base/text/text.h"
 #include "cli/data/export_reader.h"
 #include "cli/data/transaction_input.h"
+#include "cli/data/transaction_verbs.h"
 #include "cli/offline/import_lines.h"
 #include "cli/render/entry_text.h"
 #include "cli/render/transaction_text.h"
@@ -200,6 +201,8 @@ class BatchRun {
   /// Returns the outcome of the batch, given that of Run.
   [[nodiscard]] Status Outcome(const Status& run) const { return run.ok() ? first_existing_ : run; }
 
+  [[nodiscard]] bool failed_after_write() const { return failed_after_write_; }
+
   void Say(const Status& status) const {
     if (progress_) {
       *streams_.err << "\r\x1b[K";
@@ -292,7 +295,7 @@ class BatchRun {
     if (text::Trim(given.text).starts_with('{')) {
       return TakeJson(given);
     }
-    Result<api::TxnOperation> operation = ParseOperation(given, SecondKey::kIsMistake);
+    Result<api::TxnOperation> operation = ParseOperation(given);
     if (!operation.ok()) {
       return EndAt(operation.status());
     }
@@ -402,11 +405,15 @@ class BatchRun {
       deleted_ += sent[i].is_delete && result.ok() ? 1 : 0;
       not_found_ += result.code == Code::kNotFound ? 1 : 0;
       condition_failed_ += result.code == Code::kConditionFailed ? 1 : 0;
-      if (operations[i].write == Op::kTxn && result.value.empty()) {
-        *streams_.err << "cairn batch: " << position()
-                      << " was executed, but the values that it read are no longer available\n";
+      if (operations[i].write == Op::kTxn) {
+        const TxnOutcome outcome = ShowTransaction(operations[i], result);
+        if (failure.ok() && !outcome.missing.ok()) {
+          failure = Status::Other(position() + " was executed, but " + outcome.missing.message());
+          failed_after_write_ = outcome.wrote;
+        }
+      } else if (!operations[i].write && result.ok()) {
+        Show({.key = operations[i].key, .value = result.value});
       }
-      Show(operations[i], result);
     }
     if (const Micros now = system::MonotonicNow(); progress_ && now >= said_ + kSayEvery) {
       said_ = now;
@@ -418,26 +425,19 @@ class BatchRun {
                                values.message());
   }
 
-  /// Prints what the line has read, and counts what its transaction has deleted.
-  void Show(const client::Operation& operation, const client::OperationResult& result) {
-    if (!operation.write) {
-      if (result.ok()) {
-        Show({.key = operation.key, .value = result.value});
-      }
-    } else if (const auto returned = api::DecodeResult(result.value);
-               returned.ok() && operation.write == Op::kTxn) {
-      VisitParts(api::DecodeTransaction(operation.value).value(), returned.value(),
-                 [this](const auto& one, const auto& part) {
-                   deleted_ += std::holds_alternative<api::TxnDelete>(one) ? part.count : 0;
-                   Show(one, part);
-                 });
-    }
+  /// Prints what the transaction has read, and counts what it has deleted.
+  TxnOutcome ShowTransaction(const client::Operation& operation,
+                             const client::OperationResult& result) {
+    const api::Transaction transaction = api::DecodeTransaction(operation.value).value();
+    TxnOutcome outcome = CompleteOutcome(client_, transaction, result);
+    VisitParts(transaction, outcome.returned, [this](const auto& one, const auto& part) {
+      deleted_ += std::holds_alternative<api::TxnDelete>(one) ? part.count : 0;
+      Show(one, part);
+    });
+    return outcome;
   }
   void Show(const api::TxnOperation& operation, const api::TxnPart& part) const {
     const auto* const get = std::get_if<api::TxnGet>(&operation);
-    if (IsCut(operation, part)) {
-      *streams_.err << "cairn batch: " << CutText(operation) << "\n";
-    }
     if (!json_) {
       *streams_.out << PartText(operation, part);
     } else if (get != nullptr && get->count_only) {
@@ -479,7 +479,8 @@ class BatchRun {
   std::uint64_t condition_failed_ = 0;
   std::uint64_t lease_ended_ = 0;
   std::uint64_t key_exists_ = 0;
-  Status first_existing_;  // The refusal of the first of those lines.
+  Status first_existing_;            // The refusal of the first of those lines.
+  bool failed_after_write_ = false;  // The failed line has written, but its output is incomplete.
   Micros began_ = system::MonotonicNow();
   Micros said_ = began_;
 };
@@ -494,7 +495,7 @@ int RunBatch(client::Client* client, const Streams& streams, bool json, std::str
   BatchRun run(client, streams, json, progress, form);
   const Status status = run.Outcome(run.Run());
   run.Say(status);
-  return Written(streams, status.code());
+  return AfterWrite(streams, run.failed_after_write(), Written(streams, status.code()));
 }
 
 }  // namespace cairn::cli

@@ -7,7 +7,8 @@
 #include <utility>
 
 #include "api/json/lease_id.h"
-#include "base/text/text.h"
+#include "api/json/transaction_json.h"
+#include "base/text/mistake.h"
 #include "cli/data/batch.h"
 #include "cli/data/key_verbs.h"
 #include "cli/proofs/proof_commands.h"
@@ -77,7 +78,7 @@ int PutAlone(const Invocation& verb, const Words& words) {
   const std::optional<api::LeaseId> lease = json::ParseLease(words.lease);
   if (!words.lease.empty() && !lease) {
     return Reject(verb, "put",
-                  Status::Usage(text::Quote(words.lease) +
+                  Status::Usage(text::QuoteUnlessSecret(words.lease) +
                                 " is not a lease id; `cairn lease list` prints them"));
   }
   const Result<std::string> value = words.value == "-" ? ReadInput(verb, "the value") : words.value;
@@ -95,6 +96,11 @@ int Put(const Invocation& verb, const Words& words) {
 }
 
 int Del(const Invocation& verb, const Words& words) {
+  const api::KeySpan keys{words.key,
+                          words.is_range() ? std::optional(words.range_end()) : std::nullopt};
+  if (const Status meant = json::CheckDeleteAll(keys, words.all, "--all"); !meant.ok()) {
+    return Reject(verb, "del", meant);
+  }
   if (words.is_range()) {
     return words.condition.any()
                ? Reject(verb, "del",
@@ -168,6 +174,8 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
   CLI::App* del = AddVerb(app, context, "del", "Delete KEY, or a range of keys", del_words, Del);
   AddBytes(del, "KEY", &del_words->key, "the key to delete; exit code 3 if there is none");
   AddRange(del, del_words);
+  del->add_flag("--all", del_words->all,
+                "allow an empty KEY: del \"\" --prefix --all deletes every key");
   AddConditions(del, del_words);
   AddNode(del, "--node", &del_words->node, "ask this node first");
   del->footer(kDashes);

@@ -157,9 +157,18 @@ Result<api::Transaction> ParseParts(std::string_view text) {
       }
       transaction.compares.push_back(std::move(compare).value());
     } else if (part <= 2) {
-      Result<api::TxnOperation> operation = ParseOperation(*line, SecondKey::kEndsRange);
+      Result<api::TxnOperation> operation = ParseOperation(*line);
       if (!operation.ok()) {
         return operation.status();
+      }
+      if (part == 2 && (transaction.compares.empty() || transaction.then.empty())) {
+        return Wrong(
+            *line, Skip(*line, 0),
+            std::string("this is the third part, which runs only if a comparison fails, but ") +
+                (transaction.compares.empty()
+                     ? "there is no comparison; remove an empty line above it"
+                     : "the second part is empty; remove an empty line above it, or write JSON "
+                       "with only \"else\""));
       }
       (part == 1 ? transaction.then : transaction.otherwise)
           .push_back(std::move(operation).value());
@@ -169,7 +178,8 @@ Result<api::Transaction> ParseParts(std::string_view text) {
                    "operations on failure; an empty line ends each part");
     }
   }
-  return transaction;
+  return is_first ? Status::Usage("the input is empty; `cairn help txn` shows a transaction")
+                  : Result<api::Transaction>(std::move(transaction));
 }
 
 /// Comments become empty lines, so that the other lines keep their numbers.
@@ -202,6 +212,7 @@ struct OperationWords {
   bool from_key = false;
   bool keys_only = false;
   bool count_only = false;
+  bool all = false;
   bool previous = false;
   bool keep_value = false;
   bool keep_lease = false;
@@ -236,7 +247,7 @@ struct OperationWords {
       if (!has_value ||
           !SetValue(operation, name, equals < word.size() ? joined : arguments[++i])) {
         return Wrong(line, at,
-                     operation + " has no option " + text::Quote(word) +
+                     operation + " has no option " + text::QuoteUnlessSecret(word) +
                          ", or not with that value; write -- before a key that begins with dashes");
       }
     }
@@ -250,9 +261,10 @@ struct OperationWords {
       const char* operations;
       bool OperationWords::* set;
     };
-    constexpr std::array<Flag, 9> kFlags = {
+    constexpr std::array<Flag, 10> kFlags = {
         {{"--prefix", "get del", &OperationWords::prefix},
          {"--from-key", "get del", &OperationWords::from_key},
+         {"--all", "del", &OperationWords::all},
          {"--keys-only", "get", &OperationWords::keys_only},
          {"--count", "get", &OperationWords::count_only},
          {"--count-only", "get", &OperationWords::count_only},
@@ -306,30 +318,26 @@ Result<api::TxnOperation> PutOf(const OperationWords& words, const Line& line) {
 }
 
 /// The keys of a get or a del.
-Result<api::KeySpan> SpanOf(const OperationWords& words, const Line& line, SecondKey second) {
+Result<api::KeySpan> SpanOf(const OperationWords& words, const Line& line) {
   const std::vector<std::string>& given = words.keys;
   const int options = (words.to ? 1 : 0) + (words.prefix ? 1 : 0) + (words.from_key ? 1 : 0);
-  const std::size_t most = second == SecondKey::kEndsRange && options == 0 ? 2 : 1;
   const std::string form =
       std::string(kOperationForm) + ", and a range has one of --to END, --prefix and --from-key";
   if (given.empty() || options > 1) {
     return Wrong(line, line.text.size(), form);
   }
-  if (given.size() > most) {
-    return Wrong(line, words.places[most],
-                 form + "; a key with spaces goes between quotes: " +
-                     text::Quote(given[0] + " " + given[1] + (given.size() > 2 ? " ..." : "")));
-  }
-  api::KeySpan keys{given[0], given.size() == 2 ? given[1] : words.to};
-  // As an end, such a dash is above all keys in ASCII.
-  if (given.size() == 2 && (line.text.substr(words.places[1]).starts_with("–") ||
-                            line.text.substr(words.places[1]).starts_with("—"))) {
+  if (given.size() > 1) {
+    const std::string_view rest = line.text.substr(words.places[1]);
     return Wrong(line, words.places[1],
-                 "this is a typographic dash; write -- for an option, or "
-                 "quotes around a key");
+                 rest.starts_with("–") || rest.starts_with("—")
+                     ? "this is a typographic dash; write -- for an option, or quotes around a key"
+                     : form + "; a key with spaces goes between quotes: " +
+                           text::QuoteUnlessSecret(given[0] + " " + given[1] +
+                                                   (given.size() > 2 ? " ..." : "")));
   }
+  api::KeySpan keys{given[0], words.to};
   if (keys.to && keys.to->empty()) {
-    return Wrong(line, given.size() == 2 ? words.places[1] : line.text.size(),
+    return Wrong(line, line.text.size(),
                  "END is empty; write --from-key if you mean all keys from KEY on");
   }
   if (words.prefix || words.from_key) {
@@ -340,7 +348,7 @@ Result<api::KeySpan> SpanOf(const OperationWords& words, const Line& line, Secon
 
 }  // namespace
 
-Result<api::TxnOperation> ParseOperation(const Line& line, SecondKey second) {
+Result<api::TxnOperation> ParseOperation(const Line& line) {
   std::size_t at = 0;
   const Result<CommandLine> parsed = terminal::ParseCommandLine(line.text, &at);
   if (!parsed.ok()) {
@@ -360,9 +368,14 @@ Result<api::TxnOperation> ParseOperation(const Line& line, SecondKey second) {
   if (parsed->Is("put")) {
     return PutOf(words, line);
   }
-  Result<api::KeySpan> keys = SpanOf(words, line, second);
+  Result<api::KeySpan> keys = SpanOf(words, line);
   if (!keys.ok()) {
     return keys.status();
+  }
+  if (const Status meant =
+          parsed->Is("del") ? json::CheckDeleteAll(keys.value(), words.all, "--all") : Status::Ok();
+      !meant.ok()) {
+    return Wrong(line, words.places[0], meant.message());
   }
   return name == "get" ? api::TxnOperation(api::TxnGet{.keys = std::move(keys).value(),
                                                        .limit = words.limit,

@@ -21,13 +21,8 @@ namespace cairn::cli {
 
 [[nodiscard]] Result<api::Transaction> ParseTransaction(std::string_view bytes);
 
-/// What a second word behind get or del is.
-enum class SecondKey {
-  kEndsRange,  ///< As for etcdctl.
-  kIsMistake,  ///< Likely a part of a key that lacks its quotes; a range needs an option.
-};
-
 /// put KEY VALUE, get KEY or del KEY, with --to END and the options that etcdctl has for them.
-[[nodiscard]] Result<api::TxnOperation> ParseOperation(const text::Line& line, SecondKey second);
+/// Unlike etcdctl, it refuses a second key, which is often the rest of a key that lacks its quotes.
+[[nodiscard]] Result<api::TxnOperation> ParseOperation(const text::Line& line);
 
 }  // namespace cairn::cli

@@ -24,8 +24,6 @@ namespace {
 
 using api::Compare;
 
-constexpr char kLost[] = "; the values that the transaction read are no longer available";
-
 std::vector<Compare> ComparesOf(const std::string& key, const Condition& condition) {
   std::vector<Compare> compares;
   if (condition.absent) {
@@ -65,9 +63,7 @@ api::Transaction Conditional(const std::string& key, const api::TxnOperation& ch
 std::string EffectText(const api::Transaction& transaction, bool held,
                        const api::TxnResult& returned) {
   if (held && transaction.then.empty()) {
-    return transaction.otherwise.empty() ? "no operation ran; "
-                                         : "no operation ran, because all are in the third part, "
-                                           "which runs only if a comparison fails; ";
+    return "no operation ran; ";
   }
   std::uint64_t deleted = 0;
   VisitParts(transaction, returned, [&deleted](const auto& operation, const auto& part) {
@@ -76,55 +72,45 @@ std::string EffectText(const api::Transaction& transaction, bool held,
   return deleted > 1 ? text::CountText(deleted) + " keys deleted, " : "";
 }
 
-/// The result of a transaction. `lost`: it is decided, but what it read is no longer remembered.
-struct Done {
-  client::OperationResult result;
-  api::TxnResult returned;
-  bool lost = false;
-  std::optional<std::uint64_t> steps = {};  ///< Of the delete of a range: applied transactions.
-};
+/// Reads the whole range of a get whose result was cut.
+Status ReadWholeRange(client::Client* client, const api::TxnGet& get, Revision revision,
+                      api::TxnPart* part) {
+  api::RangeCall range{.from = get.keys.from,
+                       .to = get.keys.to.value_or(api::KeyAfter(get.keys.from)),
+                       .view = api::View::kAt,
+                       .revision = revision};
+  range.limit = get.limit;
+  range.keys_only = get.keys_only;
+  range.count_only = get.count_only;
+  api::TxnPart whole;
+  client::RangeRead read;
+  const Status status = client->Range(
+      range, 0, [&whole](const api::Entry& entry) { whole.entries.push_back(entry); }, &read);
+  if (!status.ok()) {
+    return Status::Other(CutText(get) + "; " + status.message());
+  }
+  *part = {read.count, read.next.has_value(), std::move(whole.entries)};
+  return Status::Ok();
+}
 
-Done Transact(const Invocation& verb, const api::Transaction& transaction) {
+TxnOutcome Transact(const Invocation& verb, const api::Transaction& transaction) {
   const Status status = api::CheckTransaction(transaction);
   if (!status.ok()) {
     return {client::ResultOf(Status::Usage(status.message() + "; nothing was sent")), {}};
   }
-  Done done{verb.client->Do({Op::kTxn, {}, api::EncodeTransaction(transaction)}), {}};
-  if (client::IsDecided(done.result.code)) {
-    Result<api::TxnResult> returned = api::DecodeResult(done.result.value);
-    if (returned.ok()) {
-      done.returned = std::move(returned).value();
-    } else {
-      done.lost = true;  // the answer to a late retry
-    }
-  }
-  return done;
+  return CompleteOutcome(verb.client, transaction,
+                         verb.client->Do({Op::kTxn, {}, api::EncodeTransaction(transaction)}));
 }
 
 int ExitCodeOfWrite(const Invocation& verb, const client::OperationResult& result) {
   return AfterWrite(verb.streams, result.ok(), Written(verb.streams, result.code));
 }
 
-/// Returns true if the branch that ran has put or deleted a key. If its results are lost, any write counts.
-bool HasWritten(const api::Transaction& transaction, const Done& done) {
-  if (!done.result.ok() && done.result.code != Code::kConditionFailed) {
-    return false;
-  }
-  bool wrote =
-      done.lost &&
-      !api::IsReadOnly({.then = done.result.ok() ? transaction.then : transaction.otherwise});
-  VisitParts(transaction, done.returned, [&wrote](const auto& operation, const auto& part) {
-    wrote = wrote || std::holds_alternative<api::TxnPut>(operation) ||
-            (std::holds_alternative<api::TxnDelete>(operation) && part.count > 0);
-  });
-  return wrote;
-}
-
-/// Like ExitCodeOfWrite, but a failed condition is no error of its own: the other branch has run.
-int ExitCodeOfTxn(const Invocation& verb, const api::Transaction& transaction, const Done& done) {
-  const int code = Written(verb.streams, done.result.code);
-  return AfterWrite(verb.streams,
-                    code != ExitCode(done.result.code) && HasWritten(transaction, done), code);
+/// A failed condition is no error of its own, because the other branch has run.
+int ExitCodeOfTxn(const Invocation& verb, const TxnOutcome& done) {
+  const int code =
+      Written(verb.streams, done.missing.ok() ? done.result.code : done.missing.code());
+  return AfterWrite(verb.streams, code != ExitCode(done.result.code) && done.wrote, code);
 }
 
 /// The client names the request, which is a transaction. The user has typed `op`.
@@ -138,7 +124,7 @@ void NameTheVerb(const std::string& op, client::OperationResult* result) {
 
 /// `lease`: that was made for the key; 0: none.
 int SayChange(const Invocation& verb, const std::string& op, const std::string& key, bool is_delete,
-              Done done, api::LeaseId lease = 0) {
+              TxnOutcome done, api::LeaseId lease = 0) {
   client::OperationResult& result = done.result;
   NameTheVerb(op, &result);
   const api::TxnPart part =
@@ -176,8 +162,11 @@ int SayChange(const Invocation& verb, const std::string& op, const std::string& 
                               ? std::to_string(part.count) + " keys deleted, "
                               : "")
                       << DecidedText(result)
-                      << (lease != 0 ? ", lease " + text::ClientText(lease) : "")
-                      << (done.lost ? kLost : "") << "\n";
+                      << (lease != 0 ? ", lease " + text::ClientText(lease) : "") << "\n";
+  }
+  if (result.ok() && !done.missing.ok()) {
+    *verb.streams.err << "cairn " << op << ": " << done.missing.message() << "\n";
+    return ExitCodeOfTxn(verb, done);
   }
   return ExitCodeOfWrite(verb, result);
 }
@@ -199,6 +188,45 @@ int SaySteps(const Invocation& verb, const std::string& from, const ops::DeleteR
 }
 
 }  // namespace
+
+TxnOutcome CompleteOutcome(client::Client* client, const api::Transaction& transaction,
+                           client::OperationResult result) {
+  TxnOutcome done{std::move(result), {}};
+  if (!client::IsDecided(done.result.code)) {
+    return done;
+  }
+  Result<api::TxnResult> returned = api::DecodeResult(done.result.value);
+  done.lost = !returned.ok();
+  if (done.lost) {
+    if (done.result.ok() || done.result.code == Code::kConditionFailed) {
+      const api::Transaction ran{.then =
+                                     done.result.ok() ? transaction.then : transaction.otherwise};
+      done.wrote = !api::IsReadOnly(ran);
+      if (api::AnyOperation(ran, api::ReturnsEntries)) {
+        done.missing =
+            Status::Other("the values that the transaction read are no longer available");
+      }
+    }
+    return done;
+  }
+  done.returned = std::move(returned).value();
+  VisitParts(transaction, done.returned, [&done](const auto& operation, const auto& part) {
+    done.wrote = done.wrote || std::holds_alternative<api::TxnPut>(operation) ||
+                 (std::holds_alternative<api::TxnDelete>(operation) && part.count > 0);
+  });
+  std::vector<api::TxnPart>& parts = done.returned.parts;
+  VisitParts(transaction, done.returned, [&](const auto& operation, const auto& part) {
+    if (done.missing.ok() && IsCut(operation, part)) {
+      // A get beside writes may have seen a state that no revision has.
+      const auto* const get = done.wrote ? nullptr : std::get_if<api::TxnGet>(&operation);
+      done.missing = get == nullptr
+                         ? Status::Other(CutText(operation))
+                         : ReadWholeRange(client, *get, done.result.revision,
+                                          &parts[static_cast<std::size_t>(&part - parts.data())]);
+    }
+  });
+  return done;
+}
 
 int RunPutIf(const Invocation& verb, const std::string& key, const std::string& value,
              const Condition& condition, bool previous, api::LeaseId lease) {
@@ -225,7 +253,7 @@ int RunPutFor(const Invocation& verb, const std::string& key, const std::string&
                   Status(granted.code == Code::kUnknownOutcome ? Code::kUnavailable : granted.code,
                          "put was not applied, because no lease was granted: " + granted.message));
   }
-  Done done = Transact(
+  TxnOutcome done = Transact(
       verb, Conditional(
                 key, api::TxnPut{.key = key, .value = value, .lease = lease, .previous = previous},
                 condition));
@@ -293,7 +321,7 @@ int RunTxn(const Invocation& verb, const std::string& text) {
         verb, "txn",
         text::WithClause(Status::Usage(transaction.status().message()), "nothing was sent"));
   }
-  const Done done = Transact(verb, transaction.value());
+  const TxnOutcome done = Transact(verb, transaction.value());
   const client::OperationResult& result = done.result;
   const bool decided = client::IsDecided(result.code);
   if (verb.json) {
@@ -301,14 +329,16 @@ int RunTxn(const Invocation& verb, const std::string& text) {
     if (decided && !done.lost) {
       json.update(json::ResultJson(done.returned));
     }
+    if (!done.missing.ok()) {
+      json.update({{"ok", false},
+                   {"error", CodeName(done.missing.code())},
+                   {"message", done.missing.message()}});
+    }
     *verb.streams.out << text::Dump(json) << "\n";
-    return ExitCodeOfTxn(verb, transaction.value(), done);
+    return ExitCodeOfTxn(verb, done);
   }
   VisitParts(transaction.value(), done.returned, [&verb](const auto& operation, const auto& part) {
     *verb.streams.out << PartText(operation, part);
-    if (IsCut(operation, part)) {
-      *verb.streams.err << "cairn txn: " << CutText(operation) << "\n";
-    }
   });
   if (!result.ok() && result.code != Code::kConditionFailed) {
     *verb.streams.err << "cairn txn: " << result.message
@@ -320,9 +350,12 @@ int RunTxn(const Invocation& verb, const std::string& text) {
                       << EffectText(transaction.value(), result.ok(), done.returned)
                       << DecidedText(result, api::IsReadOnly(transaction.value()) &&
                                                  api::CountOf(transaction.value()) > 0)
-                      << (done.lost ? kLost : "") << "\n";
+                      << "\n";
   }
-  return ExitCodeOfTxn(verb, transaction.value(), done);
+  if (!done.missing.ok()) {
+    *verb.streams.err << "cairn txn: " << done.missing.message() << "\n";
+  }
+  return ExitCodeOfTxn(verb, done);
 }
 
 }  // namespace cairn::cli

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "api/transaction.h"
 #include "cli/invocation.h"
 
 namespace cairn::cli {
@@ -19,6 +20,21 @@ struct Condition {
 
   [[nodiscard]] bool any() const { return absent || revision || value; }
 };
+
+struct TxnOutcome {
+  client::OperationResult result;
+  api::TxnResult returned;
+  bool lost = false;    ///< A late retry was answered, and the node no longer had `returned`.
+  bool wrote = false;   ///< A key was put or deleted. With `lost`, any write of the branch counts.
+  Status missing = {};  ///< Not ok if `returned` lacks entries that the transaction asked for.
+  std::optional<std::uint64_t> steps = {};  ///< Of the delete of a range: applied transactions.
+};
+
+/// Decodes the result of a transaction. If the transaction wrote nothing, also reads the entries that
+/// exceeded the limits of a result.
+[[nodiscard]] TxnOutcome CompleteOutcome(client::Client* client,
+                                         const api::Transaction& transaction,
+                                         client::OperationResult result);
 
 /// `lease`: attaches the key to it; 0: to none.
 int RunPutIf(const Invocation& verb, const std::string& key, const std::string& value,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/json/lease_id.h"
+#include "base/text/mistake.h"
 #include "base/text/text.h"
 #include "cli/locks/elect.h"
 #include "cli/locks/lock.h"
@@ -49,7 +50,7 @@ int Say(const Context& context, const std::string& op, const client::OperationRe
 }
 
 Status WrongId(const std::string& id) {
-  return Status::Usage(text::Quote(id) +
+  return Status::Usage(text::QuoteUnlessSecret(id) +
                        " is not a lease id: write the 16 digits that `cairn lease grant` "
                        "or `cairn lease list` printed");
 }
@@ -88,12 +89,13 @@ int Ask(const Context& context, client::Client& client, const LeaseWords& words,
 int List(const Context& context, client::Client& client, const LeaseWords& /*words*/) {
   const client::OperationResult result = client.AskLease({});
   const std::vector<api::LeaseState> leases = api::DecodeLeases(result.value);
-  if (leases.size() == api::kMostListedLeases) {
-    *context.streams.err << "cairn lease list: the list is limited to the first "
-                         << text::CountText(leases.size())
-                         << " leases; `cairn lease ttl ID` shows any other one\n";
+  const int code = Say(context, "lease list", result, leases);
+  if (leases.size() < api::kMostListedLeases) {
+    return code;
   }
-  return Say(context, "lease list", result, leases);
+  return Refuse(context.streams, context.global->json, "lease list",
+                Status::Other("the list is limited to the first " + text::CountText(leases.size()) +
+                              " leases; `cairn lease ttl ID` shows any other one"));
 }
 
 using Run = std::function<int(const Context&, client::Client&, const LeaseWords&)>;

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "api/operation.h"
+#include "base/text/plural.h"
 #include "base/text/text.h"
 
 namespace cairn::cli {
@@ -48,6 +49,14 @@ struct CheckpointHolders {
 
 std::string PolicyText(const RetentionPolicy& policy) {
   return "retain " + NameOfPolicy(policy) + (policy.drop_hashes ? " --drop-hashes" : "");
+}
+
+std::string PeriodText(const RetentionPolicy& policy) {
+  const std::uint64_t seconds = policy.seconds;
+  return seconds % 86'400 == 0 ? text::Plural(seconds / 86'400, "day")
+         : seconds % 3600 == 0 ? text::Plural(seconds / 3600, "hour")
+         : seconds % 60 == 0   ? text::Plural(seconds / 60, "minute")
+                               : text::Plural(seconds, "second");
 }
 
 std::string RetentionLines(const std::vector<client::NodeReport>& reports) {

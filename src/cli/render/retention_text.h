@@ -11,6 +11,9 @@ namespace cairn::cli {
 /// As the command that sets it: "retain 30d --drop-hashes".
 [[nodiscard]] std::string PolicyText(const RetentionPolicy& policy);
 
+/// Spells out the policy's period, as in "6 minutes". Requires: the policy has a period.
+[[nodiscard]] std::string PeriodText(const RetentionPolicy& policy);
+
 /// What `status` shows below its table: policy and size, each base, and the pending checkpoint.
 [[nodiscard]] std::string RetentionLines(const std::vector<client::NodeReport>& reports);
 

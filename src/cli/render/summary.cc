@@ -211,10 +211,24 @@ void WarnOfDifference(const ReplicaStatus& a, const ReplicaStatus& b, Summary* s
         "DISAGREEMENT: " + nodes + " both say that slot " + slot +
         " is decided, with different blocks. This must never happen: stop them and run "
         "`cairn verify` on their directories.");
+    summary->problem = Status::Integrity(summary->warnings.back());
   } else {
     summary->warnings.push_back("DIFFERENT TIPS: " + nodes + " have different blocks at slot " +
                                 slot +
                                 "; at least one is not decided, and the leader replaces it.");
+  }
+}
+
+/// Fails the summary if the node has found that another node's state, history or chain differs.
+void CheckDivergence(const api::StatusReport& report, Summary* summary) {
+  if (const auto note = report.coded_notes.find(api::NoteCode::kDivergence);
+      note != report.coded_notes.end()) {
+    summary->problem = Status::Integrity(note->second);
+  }
+  if (const auto link = std::ranges::find(report.links, "forked", &api::LinkStatus::state);
+      link != report.links.end()) {
+    summary->problem = Status::Integrity(
+        text::NodesText(std::set{report.replica.node, link->peer}) + " have different chains");
   }
 }
 
@@ -235,6 +249,7 @@ void CompareClusters(const std::vector<client::NodeReport>& reports, Summary* su
           " has the block 1 " + first->report->formed->Hex() + ", what answers as node " +
           std::to_string(report.node) + " has " + report.report->formed->Hex() +
           ": compare the addresses in the cluster file.");
+      summary->problem = Status::Integrity(summary->warnings.back());
     }
   }
 }
@@ -355,6 +370,9 @@ Summary Summarize(const std::vector<client::NodeReport>& reports) {
   for (const client::NodeReport& report : reports) {
     if (report.report && summary.cluster_key.empty()) {
       summary.cluster_key = report.report->cluster_key;
+    }
+    if (report.report) {
+      CheckDivergence(*report.report, &summary);
     }
   }
   for (std::size_t i = 0; i < reports.size(); ++i) {

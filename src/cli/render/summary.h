@@ -15,8 +15,8 @@ struct Summary {
   NodeId leader = 0;    ///< 0: none.
   bool quorum = false;  ///< There is a leader with a majority.
   std::string words;    ///< The situation, as a sentence for a person.
-  /// Not ok if a node refuses this client or is another one than intended, with its reason; else if
-  /// there is no majority, or if a member tries to form another cluster.
+  /// kIntegrity if the nodes' chains or states differ. Otherwise not ok if a node refuses this client or is
+  /// another one than intended, if there is no majority, or if a member tries to form another cluster.
   Status problem;
   /// The hash of block 1, which distinguishes clusters of the same name. Nothing if no node knows
   /// it, or if the nodes that know it disagree.

@@ -95,8 +95,10 @@ const std::vector<Shell::Command>& Shell::Commands() {
        "promote|update|remove|replace|lead N",
        "shows or changes the members; with --no-wait, add, promote and replace do not wait for N",
        &Shell::RunMember},
-      {"retain", "retain [all | compacted | PERIOD] [--drop-hashes]",
-       "shows or sets which blocks the cluster keeps", &Shell::RunRetain},
+      {"retain", "retain [all | compacted | PERIOD [CLUSTER_NAME]] [--drop-hashes]",
+       "shows or sets which blocks the cluster keeps; the name confirms that older blocks are "
+       "deleted",
+       &Shell::RunRetain},
       {"prune", "prune CLUSTER_NAME", "deletes all blocks up to now; the present keys stay",
        &Shell::RunPrune},
       {"fault",
@@ -343,11 +345,17 @@ Shell::Reply Shell::RunMember(const Arguments& arguments) {
 Shell::Reply Shell::RunRetain(const Arguments& arguments) {
   Arguments words = arguments;
   const bool drop_hashes = std::erase(words, "--drop-hashes") > 0;
-  if (words.size() > 1) {
+  if (words.size() > 2 || (words.size() == 2 && words.back() != client_->cluster().name)) {
     return WrongForm("retain");
   }
-  const OrderOutcome done = OrderRetain(
-      client_, words.empty() ? std::nullopt : std::optional(words.front()), drop_hashes);
+  const auto note = [this](const std::string& text) { note_(text + "\n"); };
+  const AskForName ask = [&note](const std::string& blocks) {
+    note("this deletes all blocks " + blocks + "; add the cluster's name to confirm");
+    return std::string();
+  };
+  const OrderOutcome done =
+      OrderRetain(client_, words.empty() ? std::nullopt : std::optional(words.front()), drop_hashes,
+                  words.size() == 2 ? nullptr : ask, note);
   return {.asked = {"retain", {}, {}}, .result = done.result, .text = done.text, .more = done.more};
 }
 
@@ -357,7 +365,11 @@ Shell::Reply Shell::RunPrune(const Arguments& arguments) {
   }
   const OrderOutcome done = OrderPrune(client_, arguments.front(), true,
                                        [this](const std::string& step) { note_(step + "\n"); });
-  return {.asked = {"prune", {}, {}}, .result = done.result, .text = done.text, .more = done.more};
+  return {.asked = {"prune", {}, {}},
+          .result = done.result,
+          .text = done.text,
+          .more = done.more,
+          .is_partial = done.is_partial};
 }
 
 Shell::Reply Shell::RunReconnect(const Arguments& arguments) {
@@ -489,7 +501,9 @@ bool Shell::Execute(const std::string& line, std::size_t number) {
     return true;
   }
   Reply reply = Answer({line, number});
-  last_failure_ = reply.result.ok() ? last_failure_ : reply.result.code;
+  if (!reply.result.ok()) {
+    exit_code_ = reply.is_partial ? kExitApplied : ExitCode(reply.result.code);
+  }
   if (json_) {
     text::Json json = OperationJson(reply.asked, reply.result, true);
     for (auto& [name, value] : reply.more.items()) {
@@ -543,7 +557,7 @@ Shell::Reply Shell::Dispatch(const terminal::CommandLine& line) {
       return Wrong(line.word, line.word + " is a command of a server's console; here, " + instead);
     }
   }
-  return Wrong(line.word, "there is no command " + text::Quote(line.word) + "; " +
+  return Wrong(line.word, "there is no command " + text::QuoteUnlessSecret(line.word) + "; " +
                               text::DidYouMean(line.word, names) + "help lists the commands");
 }
 

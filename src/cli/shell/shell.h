@@ -32,8 +32,8 @@ class Shell {
   /// Executes one line. False if it was the command to leave. With a `number`, a mistake is shown
   /// with its line.
   bool Execute(const std::string& line, std::size_t number = 0);
-  /// The code of the last command that failed; kOk if none did.
-  [[nodiscard]] Code last_failure() const { return last_failure_; }
+  /// The exit code of the last command that failed; 0 if none did.
+  [[nodiscard]] int exit_code() const { return exit_code_; }
 
   /// For completion with TAB.
   [[nodiscard]] static std::vector<std::string> CommandNames();
@@ -46,6 +46,7 @@ class Shell {
     std::string text;
     text::Json more = text::Json::object();
     bool leave = false;
+    bool is_partial = false;  ///< As in OrderOutcome.
   };
   using Arguments = std::vector<std::string>;
   struct Command {
@@ -90,7 +91,7 @@ class Shell {
   Print print_;
   Print note_;
   bool to_terminal_;
-  Code last_failure_ = Code::kOk;
+  int exit_code_ = 0;
 };
 
 /// Reads lines until the input ends (returns false) or the user leaves (returns true).

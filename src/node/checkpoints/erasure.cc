@@ -54,6 +54,10 @@ void Erasure::Poll(Micros now, bool is_ready) {
   }
   if (eraser_ == nullptr && due_ > erased_ && is_ready) {
     leftovers_ = FindLeftovers();
+    is_archive_only_ = leftovers_.empty();
+    if (!archive_.empty()) {
+      AppendLeftover(archive_, "the archive keeps all pruned blocks", &leftovers_);
+    }
     eraser_ = std::make_unique<storage::StateEraser>(durable_->state.get(), base_);
   }
   if (eraser_ == nullptr || !eraser_->Poll()) {
@@ -80,9 +84,6 @@ std::string Erasure::FindLeftovers() const {
       names.ok() && !names->empty()) {
     AppendLeftover(quarantine, "delete its contents when you no longer need them", &list);
   }
-  if (!archive_.empty()) {
-    AppendLeftover(archive_, "the archive keeps all pruned blocks", &list);
-  }
   return list;
 }
 
@@ -102,6 +103,9 @@ void Erasure::Describe(api::StatusReport* report) const {
                     api::kLeftoverNote);
   } else if (!leftovers_.empty()) {
     report->AddNote(api::NoteCode::kLeftovers, leftovers_, api::kLeftoverNote);
+    if (is_archive_only_) {
+      report->coded_notes[api::NoteCode::kArchiveOnly] = leftovers_;
+    }
   }
 }
 

@@ -39,6 +39,7 @@ class Erasure {
   Slot base_ = 0;     // As of the last call of NoteOrder.
   std::unique_ptr<storage::StateEraser> eraser_;
   std::string leftovers_;
+  bool is_archive_only_ = false;  // `leftovers_` lists nothing but the archive.
   Micros leftovers_until_ = 0;
 };
 

@@ -264,7 +264,9 @@ class Story:
         cluster = self.cluster
         assert cluster[3].stop() == 0
         self.await_puts()
-        base = cluster.ok("prune", "--yes", "--json", "--timeout", "60", kind="new").json["base"]
+        done = cluster.cairn("prune", "--yes", "--json", "--timeout", "60", kind="new")
+        assert done.code == 8 and 3 in done.json["pending_nodes"], done
+        base = done.json["base"]
         cluster.start(3)
         wait_until(f"all nodes have the base {base}", lambda: self.new_status("base") == {base})
         self.await_caught_up(3)

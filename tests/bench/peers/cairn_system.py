@@ -63,7 +63,8 @@ class Cairn(System):
 
     def _bench(self, *words):
         return Running(
-            [PROGRAM, "bench", "--json", "--warmup", 0, "--value-size", self.value_bytes, *words],
+            [PROGRAM, "bench", "--json", "--keep", "--warmup", 0, "--value-size", self.value_bytes,
+             *words],
             clean_environment(CAIRN_CONFIG=self._cluster.config),
         )
 

@@ -325,5 +325,14 @@ TEST_F(CommandsTest, RefusesWordsThatItDoesNotKnow) {
   EXPECT_TRUE(fake_.order.empty());
 }
 
+using LeaseListTest = CommandFixture;
+
+TEST_F(LeaseListTest, AListThatReachesTheLimitFails) {
+  const std::string leases =
+      api::EncodeLeases(std::vector<api::LeaseState>(api::kMostListedLeases, {1, 5, 5}));
+  fake_.SetAnswers([&](const api::CallBody&) { return client::FakeCluster::Ok(11, leases); });
+  EXPECT_EQ(Run({"lease", "list", "--config", File()}), 1) << err_;
+}
+
 }  // namespace
 }  // namespace cairn::cli

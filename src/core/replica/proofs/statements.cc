@@ -174,6 +174,9 @@ void Statements::OnReply(NodeId from, const StatementReply& reply) {
   if (const auto open = disputes_.find(from);
       open != disputes_.end() && open->second.ask.id == reply.id) {
     Dispute& dispute = open->second;
+    if (const auto mismatch = mismatches_.find(from); mismatch != mismatches_.end()) {
+      mismatch->second.is_repaired = reply.digest == dispute.digest;
+    }
     if (reply.digest == dispute.digest || ++dispute.replies == kMaxDisputeReplies) {
       disputes_.erase(open);
     } else {

@@ -37,6 +37,7 @@ class Statements {
     Micros at = 0;
     /// If false, the answer differs only from this node's, and either of the two may be wrong.
     bool is_outvoted = false;
+    bool is_repaired = false;  ///< The node has since given the majority's answer.
   };
 
   /// Owns neither argument.

@@ -39,7 +39,7 @@ class BenchTest : public CommandFixture {
   /// For a tenth of a second of the fake clock.
   int RunHere(std::vector<std::string> words) {
     words.insert(words.begin(),
-                 {"bench", "--config", File(), "--warmup", "0.1", "--seconds", "0.1"});
+                 {"bench", "--config", File(), "--warmup", "0.1", "--seconds", "0.1", "--keep"});
     return Run(std::move(words));
   }
   std::vector<text::Json> Objects() const {

@@ -71,11 +71,11 @@ TEST_F(RetentionVerbsTest, APolicyIsShownAsItIsTyped) {
   EXPECT_EQ(out_, "retain all\n");
   EXPECT_TRUE(orders_.empty());
   for (const std::string word : {"compacted", "90s", "15m", "12h", "30d", "36500d", "all"}) {
-    ASSERT_EQ(Cairn({"retain", word, "--drop-hashes"}), 0) << err_;
+    ASSERT_EQ(Cairn({"retain", word, "--drop-hashes", "--yes"}), 0) << err_;
     ASSERT_EQ(Cairn({"retain"}), 0) << err_;
     EXPECT_EQ(out_, "retain " + word + " --drop-hashes\n");
   }
-  ASSERT_EQ(Cairn({"retain", "1h60m", "--json"}), 0) << out_;
+  ASSERT_EQ(Cairn({"retain", "1h60m", "--json", "--yes"}), 0) << out_;
   EXPECT_TRUE(Said(R"("retain":"period","retain_seconds":7200,"drop_hashes":false})")) << out_;
 }
 
@@ -113,13 +113,13 @@ TEST_F(RetentionVerbsTest, ALongPruningRepeatsOneOrderAndShowsItsProgress) {
 TEST_F(RetentionVerbsTest, NodesThatKeepTheirBlocksAreNamed) {
   status_[2].pruning_waits = "a backup";
   fake_.nodes[3].up = false;
-  ASSERT_EQ(Cairn({"prune", "--yes"}), 0) << err_;
+  ASSERT_EQ(Cairn({"prune", "--yes"}), 8) << err_;
   EXPECT_TRUE(
       Said("the cluster has agreed to prune the blocks below slot 21\n"
            "node 2 prunes later: it waits for a backup\n"
            "node 3 prunes later: it does not answer\n"))
       << out_;
-  ASSERT_EQ(Cairn({"prune", "--yes", "--json"}), 0) << out_;
+  ASSERT_EQ(Cairn({"prune", "--yes", "--json"}), 8) << out_;
   EXPECT_TRUE(Said(R"("base":21,"pending_nodes":[2,3]})")) << out_;
   ASSERT_EQ(Cairn({"prune", "--yes", "--json", "--no-wait"}), 0) << out_;
   EXPECT_TRUE(Said(R"("base":21,"pending_nodes":null})")) << out_;
@@ -130,11 +130,11 @@ TEST_F(RetentionVerbsTest, OnlyAnOrderThatWasNeverSentIsSurelyNotApplied) {
   for (auto& [id, status] : status_) {
     status.quorum = false;
   }
-  EXPECT_EQ(Cairn({"retain", "1d"}), 5) << err_;
+  EXPECT_EQ(Cairn({"retain", "1d", "--yes"}), 5) << err_;
   EXPECT_EQ(Cairn({"prune", "--yes"}), 5) << err_;
   EXPECT_EQ(Cairn({"retain"}), 4) << err_;
   fake_.SetAnswers([](const api::CallBody&) { return FakeCluster::NoMajority(); });
-  EXPECT_EQ(Cairn({"retain", "1d"}), 4) << err_;
+  EXPECT_EQ(Cairn({"retain", "1d", "--yes"}), 4) << err_;
   EXPECT_EQ(Cairn({"prune", "--yes"}), 4) << err_;
 }
 
@@ -144,11 +144,14 @@ TEST_F(RetentionVerbsTest, OlderNodesKeepAllBlocksAndGetNoOrderThatTheyCannotRea
   }
   EXPECT_EQ(Cairn({"retain"}), 0) << err_;
   EXPECT_EQ(out_, "retain all\n");
-  EXPECT_EQ(Cairn({"retain", "1d"}), 2);
+  EXPECT_EQ(Cairn({"retain", "1d", "--yes"}), 2);
   EXPECT_EQ(Cairn({"prune", "--yes"}), 2);
   EXPECT_TRUE(Said("too old")) << err_;
   EXPECT_TRUE(orders_.empty());
 
+  EXPECT_EQ(Cairn({"upgrade", "--dry-run"}), 0) << err_;
+  EXPECT_EQ(Cairn({"upgrade", "--dry-run", "--to", "3"}), 2) << err_;
+  EXPECT_EQ(orders_.back().version, kFirstVersion) << "a dry run orders no new version";
   ASSERT_EQ(Cairn({"upgrade"}), 0) << err_;
   EXPECT_EQ(orders_.back().version, kSecondVersion) << "the newest version that they run";
 }

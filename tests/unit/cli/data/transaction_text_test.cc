@@ -16,7 +16,8 @@ using api::TxnPut;
 
 TEST(TransactionTextTest, TakesTheFormOfEtcdctl) {
   const auto parsed = ParseTransaction(
-      "mod(\"a\") > \"3\"\nvalue('b )') = \"x y\"\n\nput a \"1 2\"\nget a b\n\ndel a/ --prefix\n");
+      "mod(\"a\") > \"3\"\nvalue('b )') = \"x y\"\n\nput a \"1 2\"\nget a --to b\n\ndel a/ "
+      "--prefix\n");
   ASSERT_TRUE(parsed.ok()) << parsed.status().message();
   const api::Transaction expected{
       .compares = {{.keys = {"a", {}},
@@ -30,9 +31,7 @@ TEST(TransactionTextTest, TakesTheFormOfEtcdctl) {
 }
 
 TEST(TransactionTextTest, OperationsHaveTheOptionsOfEtcdctl) {
-  const auto of = [](const std::string& line) {
-    return ParseOperation({line, 1}, SecondKey::kEndsRange).value();
-  };
+  const auto of = [](const std::string& line) { return ParseOperation({line, 1}).value(); };
   EXPECT_EQ(of("put a 5 --lease=1f --prev-kv"),
             api::TxnOperation(TxnPut{.key = "a", .value = "5", .lease = 31, .previous = true}));
   EXPECT_EQ(of("put a --ignore-value --lease 1f"),
@@ -48,7 +47,7 @@ TEST(TransactionTextTest, OperationsHaveTheOptionsOfEtcdctl) {
 
 TEST(TransactionTextTest, ShowsWhatEachOperationHasReturned) {
   const auto transaction =
-      ParseTransaction("\nput a 1\nget b --prefix --count\nget c --keys-only\nget d\n\nget x");
+      ParseTransaction("\nput a 1\nget b --prefix --count\nget c --keys-only\nget d");
   const api::TxnResult result{
       .succeeded = true,
       .parts = {
@@ -62,8 +61,8 @@ TEST(TransactionTextTest, ShowsWhatEachOperationHasReturned) {
 
 TEST(TransactionTextTest, PartsMayBeEmpty) {
   EXPECT_EQ(ParseTransaction("\nput a 1").value().then.size(), 1U);
-  EXPECT_EQ(ParseTransaction("\n\nget a").value().otherwise.size(), 1U);
-  EXPECT_EQ(ParseTransaction("").value(), api::Transaction{});
+  EXPECT_EQ(ParseTransaction("value(a) = 1\n\n\n").value().compares.size(), 1U);
+  EXPECT_EQ(ParseTransaction("{}").value(), api::Transaction{});
 }
 
 TEST(TransactionTextTest, WhatItCannotReadIsNamedByItsLine) {
@@ -74,12 +73,18 @@ TEST(TransactionTextTest, WhatItCannotReadIsNamedByItsLine) {
            {"version(a) = x", "line 1, column 14: version must be compared with a number"},
            {"\nput a", "line 2, column 6: an operation is put KEY VALUE"},
            {"\ndel a b --prefix", "line 2, column 7: an operation is"},
+           {"\nget a b", "line 2, column 7: an operation is"},
+           {"\ndel '' --from-key", "line 2, column 5: the key is empty"},
+           {"\ndel a --prefix --all", "line 2, column 5: --all is only for"},
+           {"value(a) = 1\n\n\nput a 2", "line 4, column 1: this is the third part"},
+           {"\nput a 1\n\nput b 2", "there is no comparison"},
            {"\ndel a --prefx", "line 2, column 7: del has no option \"--prefx\""},
            {"\ndel a --dry-run b", "line 2, column 7: del has no option \"--dry-run\""},
            {"\nget a --prev", "line 2, column 7: get has no option"},
            {"\nput a 1 --lease=x", "line 2, column 9: put has no option"},
            {"\n\n\nget a", "line 4, column 1: a transaction has three parts"},
            {"\nput a 1\nput a 2", "puts one key twice"},
+           {"\n# nothing\n", "the input is empty"},
            {"{", "invalid JSON"}}) {
     const auto parsed = ParseTransaction(text);
     ASSERT_FALSE(parsed.ok()) << text;

@@ -19,5 +19,13 @@ TEST_F(TransactionVerbsTest, AFailureNamesTheVerbThatWasTyped) {
   EXPECT_TRUE(err_.starts_with("cairn del: the outcome of this del is unknown: ")) << err_;
 }
 
+TEST_F(TransactionVerbsTest, AWriteWhoseReadValuesAreLostExitsWith8) {
+  fake_.SetAnswers([](const api::CallBody&) { return client::FakeCluster::Ok(11); });
+  EXPECT_EQ(Run({"txn", "--config", File()}, "\nput a 1\n"), 0) << err_;
+  EXPECT_EQ(Run({"txn", "--config", File()}, "\nput a 1\nget b\n"), 8) << err_;
+  EXPECT_EQ(Run({"put", "a", "1", "--prev", "--config", File()}), 8) << err_;
+  EXPECT_NE(err_.find("no longer available"), std::string::npos) << err_;
+}
+
 }  // namespace
 }  // namespace cairn::cli

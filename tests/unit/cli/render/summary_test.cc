@@ -137,10 +137,21 @@ TEST(SummaryTest, IsLoudAboutTwoDecidedBlocksAtOneSlot) {
   Summary summary = Summarize({Report(1, "leader", 9, 1, true), other});
   ASSERT_EQ(summary.warnings.size(), 1U);
   EXPECT_EQ(summary.warnings[0].find("DISAGREEMENT: nodes 1 and 2 both say that slot 9"), 0U);
+  EXPECT_EQ(summary.problem.code(), Code::kIntegrity);
   other.report->replica.decided = 8;
   summary = Summarize({Report(1, "leader", 9, 1, true), other});
   ASSERT_EQ(summary.warnings.size(), 1U);
   EXPECT_EQ(summary.warnings[0].find("DIFFERENT TIPS: nodes 1 and 2"), 0U);
+  EXPECT_TRUE(summary.problem.ok());
+}
+
+TEST(SummaryTest, FailsForTheCodeOfADivergenceAndNotForTheTextOfANote) {
+  client::NodeReport leader = Report(1, "leader", 9, 1, true);
+  leader.report->notes.emplace_back("THE STATES DIFFER");
+  leader.report->differed = 5;
+  EXPECT_TRUE(Summarize({leader}).problem.ok());
+  leader.report->AddNote(api::NoteCode::kDivergence, "any text");
+  EXPECT_EQ(Summarize({leader}).problem.code(), Code::kIntegrity);
 }
 
 TEST(SummaryTest, TheClusterIsKnownByItsBlockOneUnlessTwoNodesDisagree) {
@@ -155,6 +166,7 @@ TEST(SummaryTest, TheClusterIsKnownByItsBlockOneUnlessTwoNodesDisagree) {
   reports[0].report->formed = Hash{};
   const Summary two = Summarize(reports);
   EXPECT_EQ(two.formed, std::nullopt);
+  EXPECT_EQ(two.problem.code(), Code::kIntegrity);
   ASSERT_EQ(two.warnings.size(), 1U);
   EXPECT_TRUE(Contains(two.warnings[0], "TWO CLUSTERS: what answers as node 1 "))
       << two.warnings[0];

@@ -198,13 +198,13 @@ TEST_F(ShellTest, RemembersHowItsLastFailedCommandFailed) {
   const auto print = [&said](const std::string& text) { said += text; };
   Shell shell(&client_, false, print, print);
   EXPECT_TRUE(shell.Execute("put k v"));
-  EXPECT_EQ(shell.last_failure(), Code::kOk);
+  EXPECT_EQ(shell.exit_code(), 0);
   EXPECT_TRUE(shell.Execute("nonsense"));
-  EXPECT_EQ(shell.last_failure(), Code::kUsage);
+  EXPECT_EQ(shell.exit_code(), 2);
   EXPECT_TRUE(shell.Execute("get nothing"));
   EXPECT_TRUE(shell.Execute("get k"));
   EXPECT_FALSE(shell.Execute("e"));
-  EXPECT_EQ(shell.last_failure(), Code::kNotFound);
+  EXPECT_EQ(shell.exit_code(), 3);
 }
 
 TEST_F(ShellTest, FullDisksAreToldInTheNodesOwnWords) {

@@ -119,7 +119,9 @@ TEST_F(DisputeTest, AnOutvotedPeerIsNotifiedUntilItAnswersLikeTheMajority) {
   ASSERT_TRUE(AnswerAgain(7));
   ASSERT_EQ(node_.Said<AskStatement>(3).size(), 1U);
   EXPECT_TRUE(node_.Said<AskStatement>(3)[0].is_disputed);
+  EXPECT_FALSE(node_->statements().mismatches().at(3).is_repaired);
   ASSERT_TRUE(AnswerAgain(1));
+  EXPECT_TRUE(node_->statements().mismatches().at(3).is_repaired);
   EXPECT_TRUE(node_.Said<AskStatement>(3).empty());
   EXPECT_FALSE(AnswerAgain(1));
   EXPECT_EQ(node_->statements().mismatch_count(), 1U);
