@@ -55,6 +55,7 @@ struct Words {
   std::string archive;
   bool hash_only = false;
   bool no_outcome = false;
+  bool whole_request = false;
   std::optional<std::uint64_t> older;  // blocks in the head that somebody has
   TrustWords trust;
 

@@ -201,14 +201,18 @@ Result<HeadMemory::Met> HeadMemory::Check(const std::optional<Hash>& formed, cha
     return Status::Integrity(current.message() + "; that head is in " +
                              PathOf(trusted.cluster_key));
   }
-  // This is only a warning, because the user may still accept a recovery that a later restore has undone.
+  // The caller decides, because a backup job may still accept a recovery that a later restore has undone.
   if (const Status current = chain::CheckNotRecovered(met.proven);
       !current.ok() && news->empty() && (met.proven.abandoned != 0 || met.proof.statement)) {
-    met.AddNews("warning: the proof lacks a recovery that you have accepted: " + current.message());
+    met.AddNews("the proof lacks a recovery that you have accepted: " + current.message());
+    met.lacks_recovery = true;
   }
-  if (first_use && formed) {
-    met.AddNews(Store(directory_ + "/" + formed->Hex() + ".key", trusted.cluster_key,
-                      "the next command will accept any cluster key"));
+  // A key that the user has given is remembered too, for the backups that are verified without it.
+  if (const Result<std::string> key = KeyOf(formed); formed && key.ok() && key->empty()) {
+    const std::string warning =
+        Store(directory_ + "/" + formed->Hex() + ".key", trusted.cluster_key,
+              "the next command will accept any cluster key");
+    met.AddNews(first_use ? warning : "");
   }
   return met;
 }
@@ -291,6 +295,14 @@ Result<std::optional<HeadMemory::Known>> HeadMemory::Recall(const std::string& c
     return Unusable(path, proven.status().message());
   }
   return std::optional(Known{std::move(proof).value(), std::move(proven).value()});
+}
+
+Status HeadMemory::AddRecoveries(chain::Trusted* trusted) const {
+  const Result<std::optional<Known>> known = Recall(trusted->cluster_key);
+  if (known.ok() && known.value()) {
+    trusted->recoveries.merge(chain::ClaimedBy(known.value()->proof).recoveries);
+  }
+  return known.status();
 }
 
 Result<HeadMemory::Comparison> HeadMemory::Compare(const chain::Proof& proof,

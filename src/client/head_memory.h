@@ -9,7 +9,7 @@
 //     lost-<size>-<time>    a head whose history a restore has cut: evidence of what was lost
 //   $XDG_STATE_HOME/cairn/heads/<hash of block 1>.key            the cluster key, from its first use on
 //
-// If nothing can be stored, everything else works, with a warning. But what was kept and can't be read is an
+// If nothing can be stored, the result has a warning. But what was kept and can't be read is an
 // error, because a cluster must not be trusted as if it were a new one.
 
 #include <cstdint>
@@ -36,6 +36,9 @@ class HeadMemory {
     bool first_use = false;  ///< The user should compare the cluster key with what others know.
     std::string news =
         {};  ///< Lines for the user, such as that a restore has cut the remembered head.
+    // The news have the reason for each of these.
+    bool lacks_recovery = false;  ///< The user has accepted a recovery that ended this history.
+    bool is_incomplete = false;  ///< The head was not remembered, or the receipt lacks its outcome.
 
     /// Appends to the news, unless they have these lines already.
     void AddNews(const std::string& lines);
@@ -94,6 +97,8 @@ class HeadMemory {
   };
   /// Returns the remembered head, if there is one, or kOther if it is unreadable or invalid.
   [[nodiscard]] Result<std::optional<Known>> Recall(const std::string& cluster_key) const;
+  /// Adds the recoveries that the user accepted when the cluster's head was remembered.
+  [[nodiscard]] Status AddRecoveries(chain::Trusted* trusted) const;
 
  private:
   /// Sets aside each remembered head that a restore in the proof has cut. Returns the news of Met.

@@ -147,6 +147,7 @@ Result<HeadMemory::Met> ProofClient::Head(Slot slot) {
     return taken;
   }
   head.AddNews(warning);
+  head.is_incomplete = !warning.empty();
   return head;
 }
 
@@ -163,6 +164,7 @@ Result<HeadMemory::Met> ProofClient::Receipt(api::ReceiptCall call) {
     met.AddNews(
         "the receipt does not show the request's outcome. That needs a majority of nodes that run "
         "this release and have the block, and the right to read all keys that the request changed");
+    met.is_incomplete = true;
   }
   return met;
 }
@@ -178,9 +180,9 @@ Status ProofClient::ExplainNoChanges(Revision first, const Status& refusal) {
   return refusal.code() == Code::kUsage || first == 0
              ? refusal
              : Status(Code::kCompacted,
-                      refusal.message() + ". If you skip ahead with --from, the audit has a gap " +
-                          "from revision " + std::to_string(first) +
-                          " on, and its verification needs --accept-gap");
+                      refusal.message() + ". If a later proof has them, name it as --after. " +
+                          "If you skip ahead with --from, the audit has a gap " + "from revision " +
+                          std::to_string(first) + " on, and its verification needs --accept-gap");
 }
 
 Status ProofClient::Entries(api::EntriesQuery query,

@@ -975,10 +975,11 @@ def verify_after(files: Iterable[bytes], cluster_key: str, after: bytes,
                  accept_unlinked: Sequence[int] = ()) -> list[Proven]:
     """Returns what each part of the files proves, or raises ProofError.
 
-    `after` is a head or proof that you have verified earlier. Each part must continue its history
-    and its keys, directly or through other parts. Pass the result to demand()."""
+    `after` is a head or proof that you have verified earlier, and `recoveries` must name its
+    recoveries. Each part must continue its history and its keys, directly or through other parts.
+    Pass the result to demand()."""
     cluster_key, accepted = _trusted(cluster_key, recoveries)
-    kept = _open(split_parts(after)[-1], cluster_key, set(), True)
+    kept = _open(split_parts(after)[-1], cluster_key, accepted)
     parts = (part for file in files for part in split_parts(file))
     results = _verify_after(parts, cluster_key, kept, accepted, known, accept_unlinked)
     for error in (result for result in results if isinstance(result, Exception)):
@@ -1056,12 +1057,41 @@ def group_parts(proofs: Sequence[Proven]) -> list[list[int]]:
     return sorted(groups + [[i] for i in set(range(len(proofs))).difference(*groups)], key=min)
 
 
+def _end(part: Any) -> Any:
+    return part.changes.next or (part.changes.revision + 1, 0)
+
+
+def _without_repeats(family: list[Any]) -> list[Any]:
+    """A job that runs twice makes overlapping proofs, so this follows the joints back from the last
+    proof. Returns these parts if they show all that the others show, and otherwise all."""
+    parts: list[Any] = []
+    repeats: list[Any] = []
+    for part in reversed(sorted(family, key=lambda part: (part.changes.revision, _end(part)))):
+        joins = not parts or _end(part) <= parts[-1].changes.begin and not (
+            part.changes.next and part.changes.revision != parts[-1].changes.revision
+            or _attempt(_check_joint, part, parts[-1], parts[-1].continued.base))
+        (parts if joins else repeats).append(part)
+    spans = [part.changes for part in reversed(parts)]
+    shown = {(event.revision, event.key, event.digest) for span in spans for event in span.items}
+
+    def adds_nothing(repeat: Any) -> bool:
+        own, keys = repeat.changes, repeat.signers
+        return (any(s.begin[0] <= own.begin[0] <= max(s.begin[0], s.revision) for s in spans)
+                and all((event.revision, event.key, event.digest) in shown for event in own.items)
+                and (not own.skipped_after or any(span.skipped_after for span in spans))
+                and any((part.signers.last, part.signers.keys) == (keys.last, keys.keys)
+                        for part in (repeat.continued.base, *parts)))
+
+    return parts[::-1] if not _flaw(spans, True) and all(map(adds_nothing, repeats)) else family
+
+
 def _ordered(parts: Sequence[Proven]) -> list[Proven]:
     """Sorts the parts of one range, and checks that no part between them is missing."""
     groups = group_parts(parts)
     _need(len(groups) == 1, "the files are not the parts of one proof")
     parts = [parts[i] for i in groups[0]]
     is_audit = all(part.continued and part.changes for part in parts)
+    parts = _without_repeats(parts) if is_audit else parts
     flaw = len(parts) > 1 and _flaw([part.entries or part.changes for part in parts], is_audit)
     _need(not flaw, str(flaw))
     for before, part in zip(parts, parts[1:]):
@@ -1096,11 +1126,15 @@ def _gaps(parts: Sequence[Proven]) -> list[tuple[int, int]]:
     return [(end, begin - 1) for end, begin in ends if end < begin]
 
 
-def _accept(gap: tuple[int, int], accepted: Sequence[tuple[int, int]], text: str) -> str:
-    _need(any(first <= gap[0] and gap[1] <= last for first, last in accepted), text.format(*gap)
-          + "; pass all earlier proofs too, with the audit's first file as --after. Only if those"
-          " revisions were pruned before an audit, add --accept-gap {}-{}".format(*gap))
-    return text.format(*gap)
+def _is_accepted(gap: tuple[int, int], accepted: Sequence[tuple[int, int]]) -> bool:
+    return any(first <= gap[0] and gap[1] <= last for first, last in accepted)
+
+
+def _accept(gap: tuple[int, int], accepted: Sequence[tuple[int, int]]) -> str:
+    text = f"no proof shows the revisions {gap[0]} to {gap[1]}"
+    _need(_is_accepted(gap, accepted),
+          f"{text}; only if they were pruned before an audit, add --accept-gap {gap[0]}-{gap[1]}")
+    return text
 
 
 def rewrites(changes: Changes) -> list[Event]:
@@ -1111,9 +1145,11 @@ def rewrites(changes: Changes) -> list[Event]:
 
 def _check_append_only(changes: Changes, accepted: set[tuple[int, bytes]],
                        gaps: Sequence[tuple[int, int]]) -> list[str]:
-    if (first := changes.begin[0]) > 1:
-        _accept((1, first - 1), gaps,
-                f"the proof begins at revision {first}, so it does not show earlier changes")
+    first = changes.begin[0]
+    _need(first == 1 or _is_accepted((1, first - 1), gaps),
+          f"the proof begins at revision {first}, so it does not show earlier changes; pass all"
+          " earlier proofs too, with the audit's first file as --after. If there are none, see"
+          ' "Gaps in an audit" in the manual')
     events = rewrites(changes)
     findings = "".join(f"the key {_key(event.key)} was"
                        f" {'overwritten' if event.digest else 'deleted'} at revision"
@@ -1146,8 +1182,23 @@ def _joined(parts: list[Proven]) -> Proven:
                    is_unconfirmed=any(p.is_unconfirmed for p in last))
 
 
+def _check_newest(proven: Proven, whole: Union[Entries, Changes]) -> None:
+    _check_current(proven)
+    _need(not proven.is_unconfirmed, "no majority of the known head's keys confirms its keys:"
+          " it may be forged with retired keys; get a new proof with --after")
+    advice = "; get and verify a new proof with that head as --after instead of --head"
+    _need(not proven.is_older,
+          f"it is older than the known head, so it may lack later writes{advice}")
+    _need(not proven.is_untied,
+          f"it is not tied to the known head, so it may be of another history{advice}")
+    _need(whole.revision == whole.head_revision,
+          f"the proof is for revision {whole.revision}, and its head has revision"
+          f" {whole.head_revision}; if you ask about that past revision, pass --at"
+          f" {whole.revision} without --newest")
+
+
 def demand(parts: Sequence[Proven], *, newest: bool = False, prefix: Optional[bytes] = None,
-           absent: Sequence[bytes] = (), append_only: bool = False,
+           absent: Sequence[bytes] = (), append_only: bool = False, at: Optional[int] = None,
            accept_changes: Iterable[tuple[int, bytes]] = (),
            accept_gaps: Sequence[tuple[int, int]] = ()) -> Proven:
     """Joins one proof, or all parts of one range in any order, and checks the demands, which are
@@ -1157,15 +1208,14 @@ def demand(parts: Sequence[Proven], *, newest: bool = False, prefix: Optional[by
     whole: Any = proven.entries or proven.changes
     _applies(proven.entries or not absent, "--absent", "a proof of entries")
     _applies(proven.changes or not append_only, "--append-only", "a proof of changes")
-    _applies(whole or not newest and prefix is None, "--newest or --prefix", "entries or changes")
+    _applies(whole or not newest and (at, prefix) == (None, None), "--newest, --at or --prefix",
+             "entries or changes")
     flaw = whole and _flaw([whole])
     _need(not flaw or not append_only, str(flaw))
-    if newest:
-        _check_current(proven)
-        _need(not proven.is_unconfirmed, "no majority of the known head's keys confirms its keys:"
-              " it may be forged with retired keys; get a new proof with --after")
-        _need(whole.revision == whole.head_revision, f"the proof is for revision {whole.revision},"
-              f" and its head has revision {whole.head_revision}")
+    if newest or at is None and (append_only or absent):
+        _check_newest(proven, whole)
+    if at is not None:
+        _need(at == whole.revision, f"the proof is for revision {whole.revision}")
     if prefix is not None:
         end = proven.entries and whole.next or whole.end
         _need(whole.start <= prefix and (not end or b"" < _end_of(prefix) <= end)
@@ -1175,8 +1225,7 @@ def demand(parts: Sequence[Proven], *, newest: bool = False, prefix: Optional[by
         with contextlib.suppress(NotFound):
             proven.digest_of(key)
             raise ProofError(f"the key {_key(key)} exists at revision {whole.revision}")
-    accepted = [_accept(gap, accept_gaps, "no proof shows the revisions {} to {}")
-                for gap in _gaps(parts)]
+    accepted = [_accept(gap, accept_gaps) for gap in _gaps(parts)]
     accepted += _check_append_only(whole, set(accept_changes), accept_gaps) if append_only else []
     return replace(proven, accepted=tuple(accepted))
 
@@ -1387,7 +1436,7 @@ def _check_demands(options: argparse.Namespace, parts: list[Proven]) -> Proven:
         _check_file(options, part)
     proven = demand(parts, newest=options.newest, prefix=options.prefix, absent=options.absent,
                     append_only=options.append_only, accept_changes=options.accept_change,
-                    accept_gaps=options.accept_gap)
+                    accept_gaps=options.accept_gap, at=options.at)
     if (options.key, options.value) == (None, None):
         return proven
     digest = _find_write(proven, options.key)
@@ -1479,15 +1528,14 @@ def _name(path: str) -> str:
 
 
 def _fail(options: argparse.Namespace, path: str, error: Exception, is_first: bool = True,
-          last: Optional[str] = None) -> int:
+          name: Optional[str] = None) -> int:
     code, kind = _FAILURES[type(error)]
     if options.json:
         # The list of overwrites can be long, so only the first part of a group has all of it.
         message = str(error) if is_first else str(error)[:str(error).find("\n") + 1 or None].strip()
         print(json.dumps({"file": path, "ok": False, "error": kind, "message": message}))
     elif is_first:
-        start = f"the audit from {_name(path)} to " if last not in (None, path) else ""
-        print(f"cairn_verify.py: {start}{_name(last or path)}: {error}", file=sys.stderr)
+        print(f"cairn_verify.py: {name or _name(path)}: {error}", file=sys.stderr)
     return code
 
 
@@ -1501,15 +1549,17 @@ def _judge(options: argparse.Namespace, paths: list[str], opened: list[Any]) -> 
         results.update(dict.fromkeys(group, (group, result)))
     for i, path in enumerate(paths):
         group, result = results.get(i, ([i], opened[i]))
+        names = [*dict.fromkeys(_name(paths[part])
+                                for part in (group if options.after and i == group[0] else [i]))]
+        name = ("the audit of " if len(names) > 1 else "") + ", ".join(names)
         if isinstance(result, Exception):
-            last = paths[group[-1]] if options.after else None
-            codes.append(_fail(options, path, result, i == group[0], last))
+            codes.append(_fail(options, path, result, i == group[0], name))
         elif options.json:
             print(json.dumps({"file": path, "ok": True, "error": None, "parts": len(group),
                               "verdict": verdict(result, len(group)) if i == group[0] else None,
                               **_proven_json(opened[i])}))
         elif i == group[0]:
-            print(_name(path), verdict(result, len(group)))
+            print(name, verdict(result, len(group)))
             if result.continued:
                 print(f"  after    {continuation_text(result.continued)}")
             for part in group:
@@ -1529,9 +1579,8 @@ def _run(options: argparse.Namespace) -> int:
             compare_heads(known, proven)
         return proven
 
-    def load_kept(path: str) -> Proven:
-        return _open(read(path)[-1], _trusted(options.cluster_key, options.accept_recovery)[0],
-                     set(), True)
+    def load_last(path: str) -> Proven:
+        return load(read(path)[-1])
 
     def parts() -> Iterable[Any]:
         for path in options.files:
@@ -1540,8 +1589,8 @@ def _run(options: argparse.Namespace) -> int:
                 paths.append(path)
                 yield part
 
-    head = None if options.head is None else _attempt(lambda f: load(read(f)[-1]), options.head)
-    kept = None if options.after is None else _attempt(load_kept, options.after)
+    head, kept = (None if path is None else _attempt(load_last, path)
+                  for path in (options.head, options.after))
     for name, file in ((f"--head {options.head}", head), (f"--after {options.after}", kept)):
         if isinstance(file, Exception):
             return _fail(options, name, file)
@@ -1607,7 +1656,10 @@ def main() -> int:
     once("--prefix", type=os.fsencode, help="the files must cover all keys with this prefix")
     add("--absent", type=os.fsencode, metavar="KEY", action="append", default=[],
         help="the proof must show that this key did not exist")
-    add("--newest", action="store_true", help="the proof must be for the revision of its head")
+    add("--newest", action="store_true",
+        help="the proof must be for its head's revision, and must extend --head")
+    once("--at", type=int, metavar="REVISION", help="the proof must be for this revision; without"
+         " it, --absent and --append-only imply --newest")
     add("--append-only", action="store_true", help="no key was ever overwritten or deleted")
     add("--json", action="store_true", help="print one JSON object for each file")
     options = parser.parse_intermixed_args()

@@ -800,8 +800,9 @@ async function checkAfter(proven, base, acceptUnlinked) {
 }
 
 /**
- * Verifies proofs that continue `after`, a head or proof that you have verified earlier. Each part must continue its
- * history and its keys, directly or through other parts. Returns what each part proves: pass that to demand().
+ * Verifies proofs that continue `after`, a head or proof that you have verified earlier, and whose recoveries are in
+ * `recoveries`. Each part must continue its history and its keys, directly or through other parts.
+ * Returns what each part proves: pass that to demand().
  * Throws the first ProofError, unless `keepErrors` is set, which returns it in the part's position.
  *
  * @param {Array<Uint8Array | ArrayBuffer | string>} files
@@ -809,7 +810,7 @@ async function checkAfter(proven, base, acceptUnlinked) {
  * @param {Uint8Array | ArrayBuffer | string} after
  */
 export async function verifyAfter(files, clusterKey, after, { recoveries = [], known, acceptUnlinked = [], keepErrors } = {}) {
-  const kept = await open(splitParts(after).at(-1), clusterKey, [], true);
+  const kept = await open(splitParts(after).at(-1), clusterKey, recoveries);
   const recovery = [...kept.signers.steps.values()].findLast(({ isAccepted }) => isAccepted)?.name ?? null;
   const bases = new Map([[kept.head.size, { ...kept, continued: { kept, list: listOf(lastStep(kept)), smallest: null, recovery, unlinked: [] } }]]);
   const [results, attempt] = [[], (promise) => promise.catch((error) => (keepErrors && error instanceof ProofError ? error : Promise.reject(error)))];
@@ -948,9 +949,11 @@ function gapsOf(parts) {
   });
 }
 
-function acceptGap([first, last], accepted, text) {
-  need(accepted.some((gap) => BigInt(gap[0]) <= first && last <= BigInt(gap[1])), `${text}; pass all earlier proofs too, with the audit's first file`
-    + ` as --after. Only if those revisions were pruned before an audit, add --accept-gap ${first}-${last}`);
+const isAcceptedGap = ([first, last], accepted) => accepted.some((gap) => BigInt(gap[0]) <= first && last <= BigInt(gap[1]));
+
+function acceptGap(gap, accepted) {
+  const text = `no proof shows the revisions ${gap.join(' to ')}`;
+  need(isAcceptedGap(gap, accepted), `${text}; only if they were pruned before an audit, add --accept-gap ${gap.join('-')}`);
   return text;
 }
 
@@ -961,9 +964,8 @@ export function rewrites(items) {
 }
 
 function checkAppendOnly({ begin: [first], items, skippedAfter, revision: end }, changes, gaps) {
-  if (first > 1n) {
-    acceptGap([1n, first - 1n], gaps, `the proof begins at revision ${first}, so it does not show earlier changes`);
-  }
+  need(first === 1n || isAcceptedGap([1n, first - 1n], gaps), `the proof begins at revision ${first}, so it does not show earlier changes;`
+    + ' pass all earlier proofs too, with the audit\'s first file as --after. If there are none, see "Gaps in an audit" in the manual');
   const [events, accepted] = [rewrites(items), new Set(changes.map(([revision, key]) => `${BigInt(revision)} ${hex(bytesOf(key))}`))];
   const findings = events.filter(({ key, revision }) => !accepted.has(`${revision} ${hex(key)}`))
     .map(({ key, digest, revision }) => `the key ${quoteKey(key)} was ${digest ? 'overwritten' : 'deleted'} at revision ${revision}\n`).join('');
@@ -978,10 +980,46 @@ function checkAppendOnly({ begin: [first], items, skippedAfter, revision: end },
  * Two proofs may both extend the kept head and still exclude each other, and the first may show that the kept file's keys
  * are retired. Under the same head, no list can be invented.
  */
-function checkJoint(before, part) {
+function flawOfJoint(before, part) {
   const [start, trusted] = [[part, part.continued.base].find((each) => hasSameHead(each, before)), before.signers.last];
-  need(start, `a part was not made after the part before it, whose head has ${before.head.size} blocks`);
-  need(start.signers.last >= trusted, `a part lacks the keys of slot ${trusted}, which signed the part before it: it may be forged with retired keys`);
+  return start ? start.signers.last < trusted && `a part lacks the keys of slot ${trusted}, which signed the part before it: it may be forged with retired keys`
+    : `a part was not made after the part before it, whose head has ${before.head.size} blocks`;
+}
+
+/**
+ * A job that runs twice makes overlapping proofs, so this follows the joints back from the last proof. Returns these parts
+ * if they show all that the others show, and otherwise all.
+ */
+function withoutRepeats(family) {
+  if (!family.every(isInAudit)) {
+    return family;
+  }
+  const orderOf = ({ changes: { revision, next } }) => [revision, ...(next.length > 0 ? next : [revision + 1n, 0n])];
+  const [parts, repeats] = [[], []];
+  for (const part of [...family].sort((a, b) => compare(orderOf(a), orderOf(b))).reverse()) {
+    const [[next], { changes }] = [parts, part];
+    const joins = !next || (compare(orderOf(part).slice(1), next.changes.begin) <= 0 && !flawOfJoint(part, next)
+      && (changes.next.length === 0 || changes.revision === next.changes.revision));
+    (joins ? parts : repeats).unshift(part);
+  }
+  const [spans, idOf] = [parts.map(statedIn), ({ revision, key, digest }) => `${revision} ${key} ${digest}`];
+  const shown = new Set(repeats.length > 0 ? spans.flatMap(({ items }) => items.map(idOf)) : []);
+  const addsNothing = ({ changes: { begin: [first], items, skippedAfter }, signers: { last, keys }, continued }) => (
+    spans.some(({ begin, revision }) => begin[0] <= first && first <= highest(begin[0], revision))
+    && items.every((item) => shown.has(idOf(item))) && (!skippedAfter || spans.some((span) => span.skippedAfter))
+    && [continued.base, ...parts].some(({ signers }) => signers.last === last && signers.keys.size === keys.size
+      && commonNodes(keys, signers.keys).length === keys.size));
+  return !flawOf(spans, true) && repeats.every(addsNothing) ? parts : family;
+}
+
+function checkNewest(proven, { revision, headRevision }) {
+  checkCurrent(proven);
+  need(!proven.isUnconfirmed, `${UNCONFIRMED}: it may be forged with retired keys; get a new proof with --after`);
+  const advice = '; get and verify a new proof with that head as --after instead of --head';
+  need(!proven.isOlder, `it is older than the known head, so it may lack later writes${advice}`);
+  need(!proven.isUntied, `it is not tied to the known head, so it may be of another history${advice}`);
+  need(revision === headRevision, `the proof is for revision ${revision}, and its head has revision ${headRevision};`
+    + ` if you ask about that past revision, pass --at ${revision} without --newest`);
 }
 
 /** Joins sorted parts. `last` are those of the last proof. */
@@ -996,41 +1034,41 @@ function joined(parts, last) {
 }
 
 /**
- * Joins one proof, or all parts of one range in any order, and checks the demands: `newest`, `prefix`, `absent` (a list),
+ * Joins one proof, or all parts of one range in any order, and checks the demands: `newest`, `at`, `prefix`, `absent` (a list),
  * `appendOnly`, `key`, `value`, `slot`, `maxAge` (seconds) and `author`, as in `cairn prove verify`. `acceptChanges` lists
  * pairs of a revision and a key, and `acceptGaps` pairs of revisions. Keys and values are strings or bytes.
  * Returns the joined proof. Throws ProofError, or TypeError if a demand does not apply.
  */
-export async function demand(unsorted, { newest, prefix, absent = [], appendOnly, key, value, maxAge, acceptChanges = [], acceptGaps = [], ...others } = {}) {
+export async function demand(unsorted, { newest, at, prefix, absent = [], appendOnly, key, value, maxAge, acceptChanges = [], acceptGaps = [], ...others } = {}) {
   const groups = groupParts(unsorted);
   need(groups.length === 1, 'the files are not the parts of one proof');
-  const parts = groups[0].map((i) => unsorted[i]);
+  const parts = withoutRepeats(groups[0].map((i) => unsorted[i]));
   const [[first], lastProof] = [parts, parts.slice(0, -1).findLastIndex(({ changes }) => changes?.next.length === 0) + 1];
   const flaw = statedIn(first) && flawOf(parts.map(statedIn), parts.every(isInAudit));
   need(!flaw || (parts.length === 1 && !(appendOnly && first.changes)), flaw);
-  parts.forEach((part, i) => i > 0 && part.continued && checkJoint(parts[i - 1], part));
+  const broken = parts.map((part, i) => i > 0 && part.continued && flawOfJoint(parts[i - 1], part)).find(Boolean);
+  need(!broken, broken);
   for (const [i, part] of parts.entries()) {
     await checkFile(part, { ...others, maxAge: i < lastProof ? undefined : maxAge });
   }
   applies(first.entries || absent.length === 0, 'An absent key', 'a proof of entries');
   applies(first.changes || !appendOnly, 'Append-only', 'a proof of changes');
   applies(appendOnly || acceptChanges.length === 0, 'An accepted change', 'the demand Append-only');
-  applies(statedIn(first) || (!newest && prefix === undefined), 'A prefix or the newest revision', 'a proof of entries or changes');
+  applies(statedIn(first) || (!newest && at === undefined && prefix === undefined), 'A prefix or a revision', 'a proof of entries or changes');
   applies(key !== undefined || value === undefined, 'An expected value', 'an expected key');
   const proven = joined(parts, parts.slice(lastProof));
   const whole = statedIn(proven);
-  if (newest) {
-    checkCurrent(proven);
-    need(!proven.isUnconfirmed, `${UNCONFIRMED}: it may be forged with retired keys; get a new proof with --after`);
-    need(whole.revision === whole.headRevision, `the proof is for revision ${whole.revision}, and its head has revision ${whole.headRevision}`);
+  if (newest || (at === undefined && (appendOnly || absent.length > 0))) {
+    checkNewest(proven, whole);
   }
+  need(at === undefined || BigInt(at) === whole.revision, `the proof is for revision ${whole?.revision}`);
   if (prefix !== undefined) {
     const [from, to, end] = [bytesOf(prefix), endOf(bytesOf(prefix)), flaw ? whole.next : whole.to];
     need(!(proven.changes && flaw) && compare(whole.from, from) <= 0 && (end.length === 0 || (to.length > 0 && compare(to, end) <= 0)),
       `the proof does not cover all keys that begin with ${quoteKey(from)}`);
   }
   absent.map(bytesOf).forEach((each) => need(!findEntry(whole, each), `the key ${quoteKey(each)} exists at revision ${whole.revision}`));
-  proven.accepted = [...gapsOf(parts).map((gap) => acceptGap(gap, acceptGaps, `no proof shows the revisions ${gap.join(' to ')}`)),
+  proven.accepted = [...gapsOf(parts).map((gap) => acceptGap(gap, acceptGaps)),
     ...(appendOnly ? checkAppendOnly(whole, acceptChanges, acceptGaps) : [])];
   const digest = key === undefined ? null : digestOf(proven, bytesOf(key));
   need(value === undefined || same(digest ?? [], await sha(bytesOf(value))), 'the key does not have the expected value');

@@ -110,6 +110,11 @@ class InTheBrowser(ProcessTest):
             self.assertEqual(self.classes(), ["holds" if ok else "fails" for _, ok in expected],
                              str(audit))
 
+    def test_the_page_refuses_a_kept_file_that_was_made_from_a_backup(self) -> None:
+        audit = next(adversary.audits())
+        for words, holds in adversary_test.write_supplied(self.folder / "supplied", audit):
+            self.assertEqual(self.ask(audit.true.origin, words), 0 if holds else 6, words)
+
     def test_the_page_gives_the_verdicts_of_the_other_verifiers(self):
         key, cases = audits.write(self.folder)
         for words, code, phrase in cases:
@@ -144,7 +149,8 @@ class InTheBrowser(ProcessTest):
         self.folder = cluster.directory
         words = "month-1.proof month-2.proof --after start.proof --append-only".split()
         self.assertEqual(self.ask(cluster.cairn("key").text.strip(), words), 6)
-        for text in (finding, 'put "log/2" = "bob: access denied"', 'to "month-2.proof" has valid',
+        for text in (finding, 'put "log/2" = "bob: access denied"',
+                     'of "month-1.proof", "month-2.proof" has valid',
                      "enter REVISION:KEY under “Overwrites and deletes”"):
             self.reads(".fails", text)
         self.reads(".rewrite", 'del "log/2"')

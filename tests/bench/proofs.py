@@ -42,10 +42,12 @@ def run(environment, *words):
     return 1000 * took, 1000 * (usage.ru_utime + usage.ru_stime)
 
 
-def medians(environment, *words, pause=0):
+def medians(environment, *words, pause=0, output=None):
     runs = []
     for _ in range(RUNS):
         time.sleep(pause)
+        if output:
+            output.unlink(missing_ok=True)
         runs.append(run(environment, *words))
     return [statistics.median(column) for column in zip(*runs)]
 
@@ -77,9 +79,10 @@ def measure_cluster(workhorse, cluster):
     environment = clean_environment(CAIRN_CONFIG=cluster.config,
                                     XDG_STATE_HOME=cluster.directory / "state")
     receipt = cluster.directory / "receipt"
-    took, _ = medians(environment, "put", "k", "v", "--receipt", str(receipt))
+    took, _ = medians(environment, "put", "k", "v", "--receipt", str(receipt), output=receipt)
     row("`put --receipt`, one client", f"{took:.0f} ms")
-    took, _ = medians(environment, "put", "k", "v", "--receipt", str(receipt), pause=0.2)
+    took, _ = medians(environment, "put", "k", "v", "--receipt", str(receipt), pause=0.2,
+                      output=receipt)
     row("the same after a pause of 0.2 s", f"{took:.0f} ms")
     last = cluster.put("k", "v")["slot"]
     node = next(node for node in cluster.nodes if node != cluster.leader())

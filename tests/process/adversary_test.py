@@ -18,7 +18,8 @@ from harness.verifiers import javascript_results, python_results  # noqa: E402
 Expected = list[tuple[str, bool]]
 
 
-def write_case(folder: pathlib.Path, audit: adversary.Audit) -> tuple[list[str], Expected]:
+def write_case(folder: pathlib.Path, audit: adversary.Audit,
+               is_known_head: bool = False) -> tuple[list[str], Expected]:
     """Returns the arguments for a verifier: a genuine proof, a forgery by a majority of the trusted
     list, which shows that the thief's files are well-formed, and all other forgeries."""
     folder.mkdir()
@@ -30,10 +31,26 @@ def write_case(folder: pathlib.Path, audit: adversary.Audit) -> tuple[list[str],
     paths = [folder / str(number) for number in range(len(cases))]
     for path, (file, _, _) in zip([folder / "kept", *paths], [(audit.file(), "", True), *cases]):
         path.write_text(str(file), "utf-8")
-    trust = (["--accept-unlinked", str(audit.size), "--after"] if audit.has_paths
-             else ["--newest", "--head"])
+    trust = (["--newest", "--head"] if is_known_head
+             else ["--accept-unlinked", str(audit.size), "--after"])
+    if renewal := audit.renewal():
+        trust = ["--accept-recovery", renewal, *trust]
     return ([*map(str, paths), *trust, str(folder / "kept")],
             [(name, holds) for _, name, holds in cases])
+
+
+def write_supplied(folder: pathlib.Path,
+                   audit: adversary.Audit) -> Iterator[tuple[list[str], bool]]:
+    """Yields the arguments for each file that a thief supplies for --after, and whether the proof
+    must hold. It holds with the thief's recovery, which shows that the files are well-formed."""
+    folder.mkdir()
+    for number, (kept, proof, recovery) in enumerate(audit.supplied_files()):
+        paths = [folder / f"{number}.{name}" for name in ("proof", "kept")]
+        for path, file in zip(paths, (proof, kept)):
+            path.write_text(file, "utf-8")
+        words = [str(paths[0]), "--after", str(paths[1]), "--absent", "k"]
+        yield words, False
+        yield [*words, "--accept-recovery", recovery], True
 
 
 def write_months(folder: pathlib.Path,
@@ -59,10 +76,12 @@ class Adversary(ProcessTest):
         results = javascript_results(commands, env=clean_environment())
         yield "JavaScript", [output for _, output in results]
 
-    def check(self, audits: list[adversary.Audit]) -> Iterator[tuple[adversary.Audit, Any]]:
+    def check(self, audits: list[adversary.Audit],
+              is_known_head: bool = False) -> Iterator[tuple[adversary.Audit, Any]]:
         """Yields the verdict of each verifier on each genuine proof."""
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        cases = [write_case(folder / str(number), audit) for number, audit in enumerate(audits)]
+        cases = [write_case(folder / str(number), audit, is_known_head)
+                 for number, audit in enumerate(audits)]
         print(len(audits), "audits,", sum(len(files) - 2 for _, files in cases), "forgeries")
         commands = [[*words, "--json", "--cluster-key", audit.true.origin]
                     for audit, (words, _) in zip(audits, cases)]
@@ -85,12 +104,22 @@ class Adversary(ProcessTest):
             first, *later = ({"slot": each.slot, "nodes": [int(key[0]) for key in each.keys]}
                              for each in audit.true.lists[audit.trusted:])
             smallest = min(later, key=lambda each: len(each["nodes"]), default=None)
-            recovery = next((f"{each.slot}:{audit.true.blocks[each.slot].hash.hex()}"
-                             for each in audit.true.lists[:audit.trusted + 1]
-                             if each.kind == "renewal"), None)
             self.assertEqual(verdict.get("after"), {"size": audit.size, "list": first,
-                                                    "smallest": smallest, "recovery": recovery,
-                                                    "unlinked": []}, verdict)
+                                                    "smallest": smallest, "unlinked": [],
+                                                    "recovery": audit.renewal()}, verdict)
+
+    def test_a_backup_does_not_suffice_to_supply_the_kept_file(self) -> None:
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        cases = [([*words, "--cluster-key", audit.true.origin], holds)
+                 for number, audit in enumerate(list(adversary.audits())[::self.month_stride])
+                 for words, holds in write_supplied(folder / str(number), audit)]
+        print(len(cases) // 2, "supplied files")
+        for verifier, outputs in self.verdicts([words for words, _ in cases]):
+            with self.subTest(verifier):
+                wrong = [(words, output) for (words, holds), output in zip(cases, outputs,
+                                                                           strict=True)
+                         if ("holds\n" in output) != holds]
+                self.assertEqual(wrong[:5], [], f"{len(wrong)} wrong verdicts")
 
     def test_keys_that_a_month_shows_as_retired_cannot_forge_the_next_month(self) -> None:
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -107,10 +136,10 @@ class Adversary(ProcessTest):
 
     def test_the_same_holds_for_the_newest_revision_under_a_whole_known_head(self) -> None:
         # A known head does not replace --accept-recovery, which a renewal may need.
-        audits = [audit for audit in adversary.audits(has_paths=False)
+        audits = [audit for audit in adversary.audits()
                   if audit.true.lists[audit.trusted].slot + 2 == audit.size
                   and all(each.kind != "renewal" for each in audit.true.lists)][::self.stride]
-        self.assertEqual(len(list(self.check(audits))), 3 * len(audits))
+        self.assertEqual(len(list(self.check(audits, is_known_head=True))), 3 * len(audits))
 
 
 class AdversarySoak(Adversary):

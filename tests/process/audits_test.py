@@ -86,9 +86,9 @@ class AuditorsDemands(ProcessTest):
         self.assertLess(third - first, 2.5 * (second - first) + 30_000)
 
 
-def run_section(test, cluster, heading):
+def run_section(test, cluster, heading, between="\n"):
     """Runs the commands of a section of the guide in one shell, and returns its result."""
-    script = "\n".join(re.findall(r"(?m)^    \$ (.*)", section(page("use/proofs.md"), heading)))
+    script = between.join(re.findall(r"(?m)^    \$ (.*)", section(page("use/proofs.md"), heading)))
     test.assertTrue(script)
     environment = clean_environment(
         PATH=f"{pathlib.Path(PROGRAM).parent}:{os.environ['PATH']}", CAIRN_CONFIG=cluster.config,
@@ -99,12 +99,14 @@ def run_section(test, cluster, heading):
 
 
 def run_story(test):
-    """Runs the guide's first section. Returns the cluster, and what the auditor must read."""
+    """Runs the guide's first section. Returns the cluster, and what the auditor must read.
+    Another client writes before each command."""
     cluster, heading = test.make_cluster(3, etcd=True), "Show that no record was removed"
     test.assertEqual(cluster.cairn("keys", "init").code, 0)
-    done = run_section(test, cluster.form(), heading)
-    finding = re.search("the key .* was deleted.*", section(page("use/proofs.md"), heading))[0]
-    test.assertIn("the audit from month-1.proof to month-2.proof: ", done.err)
+    done = run_section(test, cluster.form(), heading, "\ncairn put heartbeat 1\n")
+    shown = re.search("the key .* at revision ", section(page("use/proofs.md"), heading))[0]
+    finding = shown + "".join(re.findall(r"deleted at revision (\d+)", done.err))
+    test.assertIn("the audit of month-1.proof, month-2.proof: ", done.err)
     test.assertEqual((done.code, finding in done.err), (6, True), done)
     return cluster, finding
 
@@ -117,8 +119,8 @@ class GuideOnProofs(ProcessTest):
         done = subprocess.run(
             [*python_verifier(), *months, "--cluster-key", key], cwd=cluster.directory,
             capture_output=True, text=True)
-        self.assertIn(f"the audit from month-1.proof to month-2.proof: {finding}", done.stderr)
-        accept = re.search("--accept-change [^`]+", page("use/proofs.md"))[0].split()
+        self.assertIn(f"the audit of month-1.proof, month-2.proof: {finding}", done.stderr)
+        accept = ["--accept-change", f"{finding.split()[-1]}:log/2"]
         for code, output in results_of_all([*months, *accept], key, cluster.directory):
             self.assertEqual(code, 0, output)
 

@@ -39,6 +39,8 @@ class BusyProofs(WithProofs, ProcessTest):
         self.assertEqual(indexed, [], "these nodes have created a version index")
 
     def prove(self, *arguments):
+        for file in self.cluster.directory.glob("proof*"):
+            file.unlink()
         done = self.cluster.cairn("get", *arguments, "--proof", self.path(), "--json")
         self.assertEqual(done.code, 0, done)
         return done.json["files"]

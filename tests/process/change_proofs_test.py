@@ -67,7 +67,7 @@ class ChangeProofs(WithProofs, ProcessTest):
         self.assertEqual(events_of(self.changes("--from", "4", "--at", "5")), events[1:4])
         self.assertEqual(events_of(self.changes("--at", "3", "--hash-only")),
                          [("put", "log/1", None)])
-        self.assertEqual(self.demands("--append-only"), 0)
+        self.assertEqual([self.demands("--append-only", *at) for at in ((), ("--at", "3"))], [6, 0])
         self.assertEqual(list(self.cluster.directory.rglob("versions")), [], "no index is started")
         self.assert_refused(2, "has not reached", "--at", "99")
         self.assert_refused(2, "begins after", "--from", "99")
@@ -112,7 +112,7 @@ class ChangeProofs(WithProofs, ProcessTest):
         advice = self.cluster.cairn("prove", "verify", *trusted, "--append-only").err
         first, gap = re.search(r"--from (\d+), .* --accept-gap (1-\d+)", advice).groups()
         self.run_ok("head", "-o", self.path("start"), "--accept-recovery", recovery)
-        after = ("--after", self.path("start"))
+        after = ("--after", self.path("start"), "--accept-recovery", recovery)
         self.run_ok("history", "log/", "--prefix", "--proof", self.path("new"), "--from", first,
                     *after)
         self.assertEqual(exit_code(self.path("new"), "--cluster-key", key, *after, "--append-only",

@@ -59,6 +59,7 @@ class ClusterFileForms(ProcessTest):
             ("cluster.toml.new", ("keys", "init")),
         ):
             with self.subTest(words[0]):
+                proof.unlink(missing_ok=True)
                 (cluster.directory / name).write_text("mine")
                 done = cluster.cairn(*words)
                 self.assertEqual(done.code, 0, done)

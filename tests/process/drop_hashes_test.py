@@ -71,6 +71,7 @@ class DropHashes(ProcessTest):
         file = self.cluster.directory / "new.proof"
         self.cluster.put("new", "value")
         for node_id in self.cluster.nodes:
+            file.unlink(missing_ok=True)
             self.ask("receipt", "--of", "new", "--node", str(node_id), "-o", file, *trust)
             self.assert_holds(file, *trust)
 

@@ -39,15 +39,16 @@ class Heads(ProcessTest):
             failed = [str(done) for done in pool.map(run, range(48)) if done.code != 0]
         self.assertEqual(failed, [])
 
-    def test_a_head_that_can_not_be_stored_is_reported(self):
+    def test_head_fails_and_backup_warns_if_the_head_can_not_be_stored(self):
         cluster = self.make_cluster(1).form()
         file = cluster.directory / "a file"
         file.touch()
         for variables in ({"XDG_STATE_HOME": file}, {"XDG_STATE_HOME": "", "HOME": ""}):
             user = clean_environment(CAIRN_CONFIG=cluster.config, **variables)
-            for words in (("head", "--json"), ("backup", "-")):
+            self.assertFalse(run_cairn("head", "--json", environment=user).json["ok"])
+            for words, code in ((("head",), 8), (("backup", "-"), 0)):
                 done = run_cairn(*words, environment=user)
-                self.assertEqual(done.code, 0, done)
+                self.assertEqual(done.code, code, done)
                 self.assertRegex(done.err, "warning: .* the check for a rewritten history is off")
         self.assertNotIn("warning", cluster.cairn("head").err, "/dev/null turns the check off")
 

@@ -55,6 +55,8 @@ class HttpReceipts(WithTokens, ProcessTest):
             return base64.b64decode(receipt.split()[2])[len("cairnprf") + 1]
 
         def saved_by(*words):
+            if "refresh" not in words:
+                (self.cluster.directory / "receipt").unlink(missing_ok=True)
             done = self.cluster.cairn(*words, self.cluster.directory / "receipt")
             self.assertEqual(done.code, 0, done)
             self.assertNotIn("does not show", done.err)

@@ -19,6 +19,7 @@ class LostKeys(ProcessTest):
         self.cluster.stop()
 
     def receipt(self, *words):
+        self.new.unlink(missing_ok=True)
         return self.cluster.cairn("receipt", "--of", "k", "-o", self.new, *words)
 
     def verdict(self, path, *words):

@@ -83,7 +83,8 @@ class MisleadingProofs(ProcessTest):
         self.assertIn("retired at slot", self.verify(0, "early", "--head", "head"))
         self.verify(6, "early", "--head", "head", "--newest")
         self.cairn("get", "admin", "--proof", "late", remembers=True)
-        self.verify(0, "late", "--head", "early", "--newest", "--max-age", "1h", remembers=True)
+        self.verify(0, "late", "--head", "early", "--max-age", "1h", remembers=True)
+        self.verify(0, "late", "--newest", remembers=True)
 
     def test_the_directory_from_before_a_restore_does_not_prove_the_present(self):
         self.cluster.put("admin", "yes")
@@ -109,7 +110,8 @@ class MisleadingProofs(ProcessTest):
         self.assertIn("start a new audit", refused.err)
         self.assertIn("abandoned at slot", self.verify(6, "old", "--max-age", "1h", remembers=True))
         self.cairn("get", "admin", "--proof", "new", *accept)
-        self.verify(0, "new", *accept, "--newest", "--max-age", "1h", "--head", "old")
+        self.verify(0, "new", *accept, "--max-age", "1h", "--head", "old")
+        self.verify(0, "new", *accept, "--newest")
 
         self.cluster.kill()
         shutil.rmtree(self.cluster[1].data)
@@ -122,8 +124,8 @@ class MisleadingProofs(ProcessTest):
                       ("receipt", "--of", "admin", "-o")):
             refused = self.cairn(*words, "no", remembers=True, code=6)
             self.assertIn("a history that was abandoned", refused.err)
-            warned = self.cairn(*words, "p", *accept)
-            self.assertIn("warning: the proof lacks a recovery", warned.err)
+            refused = self.cairn(*words, "no", *accept, code=6)
+            self.assertIn("the proof lacks a recovery", refused.err)
         refused = self.cairn("put", "k", "v", "--receipt", "no", remembers=True, code=8)
         self.assertIn("a history that was abandoned", refused.err)
         self.assertFalse((self.folder / "no").exists())

@@ -92,6 +92,7 @@ class Prefixes(_LimitedClient):
     def test_it_gets_the_receipts_of_requests_for_its_keys_alone(self):
         path = self.cluster.directory / "proof"
         self.app("put", "app/proven", "v", "--if-absent", "--receipt", path)
+        path.unlink()
         self.app("receipt", "--of", "app/proven", "-o", path)
         self.app("receipt", "refresh", path)
         both = self.cluster.cairn("txn", "--json", stdin=b"\nput app/proven w\nput secret w\n\n")
@@ -196,7 +197,7 @@ class AppendPrefixes(_LimitedClient):
         self.app("put", "log/proven", "v", "--receipt", path)
         for key, code in (("conf/seen", 0), ("log/seen", 0), ("unseen", 7)):
             revision = self.cluster.put(key, "v")["revision"]
-            self.app("get", key, "--proof", path, code=code)
+            self.app("get", key, "--proof", path.with_name(str(revision)), code=code)
             watch = self.cluster.start_client("watch", key, "--from", str(revision), "--key",
                                               self.key, stdout=subprocess.PIPE)
             self.addCleanup(watch.kill)

@@ -154,6 +154,7 @@ class PrunedArchive(PrunedCase, ProcessTest):
         receipt = cluster.directory / "receipt"
         for what in ((str(early["slot"]),), ("--of", "early")):
             self.fails(3, "--archive", "receipt", *what)
+            receipt.unlink(missing_ok=True)
             stage.ok("receipt", *what, "--archive", self.archive, "-o", receipt)
             self.assertIn("early", self.ok("prove", "verify", receipt, *self.key).text)
         # Clients of 0.4 and 0.5 find "--archive" in the node's message before they add this hint.

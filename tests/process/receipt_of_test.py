@@ -37,6 +37,7 @@ class ReceiptOf(ProcessTest):
         path = cluster.directory / "proof"
         cluster_key = cluster.cairn("key").text.strip()
         for key, index in (("k", 1), ("plain", 6)):
+            path.unlink(missing_ok=True)
             done = cluster.cairn("receipt", "--of", key, "-o", path)
             self.assertEqual(done.code, 0, done)
             proven = cluster.cairn("prove", "verify", path, "--cluster-key", cluster_key, "--json")
@@ -51,6 +52,7 @@ class ReceiptOf(ProcessTest):
             ("k", newest - 3, slots[0], 0), ("plain", newest - 1, slots[0], 5),
             ("plain", newest, slots[0], 6), ("plain", newest + 1, slots[0] + 1, 0),
         ):
+            path.unlink()
             done = cluster.cairn("receipt", "--of", key, "--at", str(at), "-o", path)
             self.assertEqual(done.code, 0, done)
             proven = cluster.cairn("prove", "verify", path, "--cluster-key", cluster_key, "--json")

@@ -165,6 +165,7 @@ class Restore(_RestoreCase):
             done = run_cairn("prove", "verify", receipts[name], *key, environment=user)
             self.assertEqual(done.code, 0, done)
             self.assertIn(f"{restored} since: this block {verdict}", done.text)
+        receipts["new"].unlink()
         self.ok("put", "new", "1", "--receipt", receipts["new"], *accept)
         self.ok("receipt", "refresh", receipts["kept"], *accept)
         self.ok("prove", "verify", receipts["kept"], receipts["new"], *key, *accept)

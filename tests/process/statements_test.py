@@ -25,12 +25,18 @@ class WithProofs:
 
     def run_and_verify(self, *words, code=0):
         """Runs a command that ends with the name of a proof file, and returns the verdict."""
+        if "refresh" not in words:
+            self.path().unlink(missing_ok=True)
         done = self.cluster.cairn(*words, self.path())
         self.assertEqual(done.code, code, done)
         return self.verdict(self.path().read_bytes())
 
     def demands(self, *words):
         return exit_code(self.path(), "--cluster-key", self.cluster_key(), *words)
+
+    def first_line(self):
+        return self.cluster.cairn("verify", self.path(), "--cluster-key",
+                                  self.cluster_key()).text.splitlines()[0]
 
     def batch(self, pairs):
         lines = "".join(f"put {key} {value}\n" for key, value in pairs)
@@ -60,8 +66,7 @@ class Statements(WithProofs, ProcessTest):
         lost = self.run_and_verify("receipt", f"{slot}:0", "-o")
         self.assertEqual(lost["outcome"], {"revision": None, "changes": []})
         self.assertEqual([self.demands(), self.demands("--key", "k")], [0, 3])
-        self.assertIn("holds: the request changed no key",
-                      self.cluster.cairn("prove", "show", self.path()).text.splitlines()[0])
+        self.assertIn("holds: the request changed no key", self.first_line())
 
     def test_the_receipt_of_a_large_delete_has_its_bounds(self):
         self.batch((f"d{n:04}", "v") for n in range(5000))
@@ -111,9 +116,12 @@ class Statements(WithProofs, ProcessTest):
         self.assertEqual([item["key"] for item in first["items"] + second["items"]], keys)
         self.assertEqual((first["next"], first["revision"], second["next"]),
                          (second["from"], second["revision"], None))
-        self.assertIn("holds for a part", self.cluster.cairn("prove", "show", self.path()).text)
+        self.assertIn("holds for a part", self.first_line())
+        self.path().unlink()
         shorter = self.cluster.cairn("get", keys[0], "--proof", self.path())
-        self.assertIn("proof.part2 is left from an earlier run", shorter.err)
+        self.assertEqual((shorter.code, "proof.part2 exists" in shorter.err), (2, True), shorter)
+        self.path("proof.part2").unlink()
+        self.run_and_verify("get", keys[0], "--proof")
         self.path("v").write_text("v")
         self.assertEqual(self.demands("--value", self.path("v")), 0)
         unproven = self.cluster.cairn("get", keys[0], "--cluster-key", self.cluster_key())

@@ -64,6 +64,7 @@ class WrongDigest(_WrongState):
             self.falsify(wrong)
 
             def has_stopped(node=cluster[wrong]):
+                (cluster.directory / "proof").unlink(missing_ok=True)
                 cluster.cairn("get", "last", "--node", "1", "--proof", cluster.directory / "proof")
                 return any(node.data.glob("quarantine/state*"))
 
@@ -109,6 +110,7 @@ class WrongDigest(_WrongState):
 
 class WrongStateAndCrash(_WrongState):
     def ask_for_proof(self, node_id):
+        (self.cluster.directory / "proof").unlink(missing_ok=True)
         self.cluster.start_client("get", "last", "--node", str(node_id),
                                   "--proof", self.cluster.directory / "proof")
 

@@ -15,6 +15,7 @@ from statements import changes, entries, stated
 Keys = tuple[str, ...]  # The first digit of a key's name is its node.
 THIEF = "7"
 MAX_MEMBERS = 5
+RECOVERIES = ("recovery", "renewal", "restore")
 TRUE, FALSE = entries([(b"k", b"v")], b"k", b"k\0"), entries((), b"k", b"k\0")
 FIRST_MONTH, SECOND_MONTH = changes((), last=3, newest=3), changes((), begin=(4, 0))
 
@@ -24,7 +25,7 @@ class KeyList:
     slot: int
     previous: int
     keys: Keys
-    kind: str = "regroup"  # Or "first", "rekey" (of its first node), "recovery" or "renewal".
+    kind: str = "regroup"  # Or "first", "rekey" (of its first node), or one of RECOVERIES.
 
     def request(self) -> bytes:
         named = self.keys[:1] if self.kind == "rekey" else self.keys
@@ -44,9 +45,11 @@ class Ledger(Chain):
     def __init__(self, lists: tuple[KeyList, ...], size: int, fork: int) -> None:
         self.blocks: list[Block] = []
         self.lists, self.size, self.fork = lists, size, fork
-        requests = {each.slot: each.request() for each in lists}
+        at = {each.slot: each for each in lists}
         for slot in range(size):
-            self.add([requests.get(slot) or record(PUT, b"k", b"v" if slot < fork else b"false")])
+            put, own = record(PUT, b"k", b"v" if slot < fork else b"false"), at.get(slot)
+            # Only the list of a restore shares its block.
+            self.add([own.request(), *[put] * (own.kind == "restore")] if own else [put])
         self.origin = "cairn/" + self.blocks[2].hash.hex()
         self.history = Tree([sha(b"\0", block.hash) for block in self.blocks])
 
@@ -68,7 +71,7 @@ class Ledger(Chain):
             signing = every if end <= self.fork else own
             # A verifier that accepts a recovery at the start of a leg asks only for its keys.
             start = leg[1 if leg is legs[0] else 0:][:1]
-            keys = start[0].keys if start and start[0].kind in ("recovery", "renewal") else keys
+            keys = start[0].keys if start and start[0].kind in RECOVERIES else keys
             if not is_majority(signing, keys):
                 return None
             note = self.head(end, *signing)
@@ -124,7 +127,6 @@ class Audit:
     true: Ledger
     size: int
     trusted: int
-    has_paths: bool  # False: the proofs have the format of release 0.5.
 
     def __str__(self) -> str:
         lists = " | ".join(" ".join(each.keys) for each in self.true.lists)
@@ -134,8 +136,25 @@ class Audit:
         return self.true.prove(_legs(self.true.lists[:self.trusted + 1]), TRUE, size=self.size)
 
     def genuine(self) -> str | None:
-        link = self.true.link(self.size) if self.has_paths else b""
-        return self.true.prove(_legs(self.true.lists), TRUE, link=link)
+        return self.true.prove(_legs(self.true.lists), TRUE, link=self.true.link(self.size))
+
+    def renewal(self) -> str | None:
+        """The value for --accept-recovery, if the auditor's file has a renewal."""
+        return next((f"{each.slot}:{self.true.blocks[each.slot].hash.hex()}"
+                     for each in self.true.lists[:self.trusted + 1] if each.kind == "renewal"),
+                    None)
+
+    def supplied_files(self) -> Iterator[tuple[str, str, str]]:
+        """A thief with a backup, but without any true key, also supplies the auditor's file. Yields
+        that file, a false proof after it, and the recovery that both rest on."""
+        shown = self.true.lists[:self.trusted + 1]
+        for kind, is_short in itertools.product(RECOVERIES, (False, True)):
+            invented = KeyList(self.size, shown[-1].slot, (THIEF,), kind)
+            ledger = ledger_of((*shown, invented), self.size + 4, self.size)
+            legs = _legs([*shown[:1 if is_short else None], invented])
+            yield (str(ledger.prove(legs, TRUE, (), self.size + 2)),
+                   str(ledger.prove(legs, FALSE, (), link=ledger.link(self.size + 2))),
+                   f"{self.size}:{ledger.blocks[self.size].hash.hex()}")
 
     def stolen_sets(self) -> list[Keys]:
         """The largest sets of keys that have no majority of the trusted list, or of a later one.
@@ -155,7 +174,7 @@ class Audit:
         size = lists[:count][-1].slot + 2 if count <= len(lists) else self.size + 1
         month = self.true.prove(_legs(lists[:count]), FIRST_MONTH, size=size,
                                 link=self.true.link(self.size, end=size))
-        return str(month), Audit(self.true, size, len(lists[:count]) - 1, True)
+        return str(month), Audit(self.true, size, len(lists[:count]) - 1)
 
     def second_months(self) -> dict[str, tuple[str, bool]]:
         """Maps each second month to its description, and to whether it must hold. It is linked from
@@ -178,8 +197,6 @@ class Audit:
         return files
 
     def _links(self, ledger: Ledger) -> list[bytes]:
-        if not self.has_paths:
-            return [b""]
         if ledger.fork >= self.size:
             return [ledger.link(self.size)]
         return [ledger.link(self.size), ledger.link(self.size, self.true.root(self.size)),
@@ -214,10 +231,10 @@ class Audit:
         return files
 
 
-def audits(has_paths: bool = True) -> Iterator[Audit]:
+def audits() -> Iterator[Audit]:
     """Each history, with each head of it as the auditor's file, from which lists may be omitted."""
     for lists in histories():
         true = Ledger(lists, lists[-1].slot + 4, lists[-1].slot + 4)
         for index, last in enumerate(lists):
             for trusted in range(index + 1):
-                yield Audit(true, last.slot + 2, trusted, has_paths)
+                yield Audit(true, last.slot + 2, trusted)

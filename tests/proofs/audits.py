@@ -169,6 +169,12 @@ def _months(true, restored, renewed):
         "stalequiet": month(40, 40, 7, 6, history=stale),
         "shortfeb": month(40, 9, 1, 6, a, b), "samehead": month(40, 9, 7, 9),
         "oldkeys": month(40, 9, 7, 9, slots=[2]), "oldkeysmar": month(60, 40, 7, 9, slots=[2]),
+        "earlyfeb": month(25, 14, 4, 5, b), "longfeb": month(70, 14, 4, 9, b, c),
+        "febafterearly": month(60, 25, 6, 9, c), "twinfeb": month(41, 14, 4, 6, b),
+        "deletingfeb": month(25, 14, 4, 5, (b"log/a", 4, None)),
+        "skippingfeb": month(25, 14, 4, 5, b, skipped=4),
+        "oldkeysjan": month(60, 9, 1, 9, a, b, slots=[2]),
+        "tied": true.prove(60, absent, after=40),
         "stripped": true.prove(40, slots=[2], after=9),
         "forkhead": History({}, color=b"black").prove(40, after=9),
         "forkdropped": month(60, -40, 7, 9, history=History({}, color=b"black")),
@@ -189,18 +195,24 @@ UNCONFIRMED = "no majority of the known head's keys confirms its keys"
 AUDIT = "--after at9 --prefix log/ --append-only --newest"
 LACKS = "a part lacks the keys of slot 14, which signed the part before it"
 EARLIER = "pass all earlier proofs too, with the audit's first file as --after"
+OLDER = "it is older than the known head, so it may lack later writes"
+ELSEWHERE = "it is not tied to the known head, so it may be of another history"
 GAP = "no proof shows the revisions 7 to 8"
 # The arguments, the exit code, and a part of the output.
 CASES = (
     ("removed", 0, "holds\n"),
     *((f"{name} --head head", 6, RETIRED_KEYS)
       for name in ("removed", "truehead", "handover", "invented", "longer", "removednext")),
-    ("absent later at25 --head head --newest --absent k --max-age 9999999999", 0, "holds\n"),
+    ("absent tied --head head --newest --absent k --max-age 9999999999", 0, "holds\n"),
+    *((f"{name} --head head {demand}", 6, reason) for demand in ("--newest", "--absent k")
+      for name, reason in (("at25", OLDER), ("later", ELSEWHERE))),
+    ("absent --head next --newest", 6, OLDER), ("log --head next --append-only", 6, OLDER),
+    ("forkdropped --head at9 --newest", 6, ELSEWHERE),
     ("oldclient --head head", 0, "retired at slot 14"),
     ("early --head head", 0, "retired at slot 10; a refreshed proof is stronger"),
     ("early --head head --newest", 6, "retired at slot 10"),
     ("early --head head", 0, "holds; its keys were retired at slot 10; it is older than the known"),
-    ("at25 --head head --newest", 0, "holds; it is older than the known head; it is not tied"),
+    ("at25 --head head", 0, "holds; it is older than the known head; it is not tied"),
     ("later --head head", 0, UNTIED), ("mar --head head", 0, "only from revision 7 on\n"),
     ("appended --head at14", 0, f"{UNCONFIRMED}\n"),
     ("appended --head at14 --newest", 6, UNCONFIRMED),
@@ -222,8 +234,8 @@ CASES = (
     ("absent RESTORE --max-age 9999999999", 6, ABANDONED),
     ("at25 RESTORE --max-age 9999999999", 6, "retired at slot 30"),
     ("removed RESTORE --head restoredhead", 6, RETIRED_KEYS),
-    ("restored RESTORE --head head --newest", 0, UNTIED),
-    ("restored RESTORE --head restoredhead --newest", 0, UNTIED),
+    ("restored RESTORE --head head", 0, UNTIED),
+    ("restored RESTORE --head restoredhead", 0, UNTIED),
     ("at25 RENEWAL --head renewedhead", 0, "holds; its keys were retired at slot 30"),
     ("beyondrenewal RENEWAL --head renewedhead", 6, RETIRED_KEYS),
     ("e3 e1 e2 --prefix k --newest --key k2 --value v --absent k4", 0, "holds, in 3 parts"),
@@ -266,8 +278,12 @@ CASES = (
     *((f"c1 c2 {name}", 6, "revision 4 is missing") for name in ("", "c3offset", "c3other")),
     *((f"c1 {name} c3", 6, "revision 3 is missing") for name in ("", "cut", "forged")),
     ("c1 huge c3", 6, "larger than any proof"),
-    ("pastlog --append-only", 0, "holds, as of the past revision 3\n"),
-    ("log --append-only RESTORE", 0, f"holds only in {ABANDONED}\n"),
+    ("pastlog --append-only", 6, "for revision 3, and its head has revision 9; if you ask about"),
+    ("pastlog --append-only --at 3", 0, "holds, as of the past revision 3\n"),
+    ("past --absent k2", 6, "for revision 5, and its head"), ("past --absent k2 --at 5", 0, ""),
+    ("past --absent k2 --at 9", 6, "for revision 5"), ("past --at 0", 6, "for revision 5"),
+    ("past --at 5 --newest", 6, "its head has revision 9"), ("put --at 9", 2, ""),
+    ("log --append-only RESTORE", 6, ABANDONED),
     ("deleted --append-only --accept-change 5:log/a", 0, "; accepted overwrites and deletes: 1\n"),
     ("deleted --accept-change 5:log/a", 2, ""), ("log --accept-gap 5", 2, ""),
     ("deleted --append-only --accept-change log/a", 2, ""),
@@ -287,7 +303,13 @@ CASES = (
     (f"jan mar {AUDIT}", 6, "add the proof whose head has 40 blocks"),
     *((f"{name} --after at9 --append-only", 6, "3 is missing") for name in ("jancut", "jantail")),
     (f"jan.1 jan.2late {AUDIT}", 6, "different revisions, 3 and 4"),
-    (f"jan feb feb {AUDIT}", 6, "given twice"), (f"jan feb overlapmar {AUDIT}", 6, "overlap"),
+    (f"jan feb overlapmar {AUDIT}", 6, "overlap"),
+    *((f"jan {months} {AUDIT}", 0, f"holds, in {len(months.split()) + 2} parts\n")
+      for months in ("feb feb", "earlyfeb feb", "mar feb earlyfeb", "feb twinfeb mar",
+                     "earlyfeb feb febafterearly", "feb mar longfeb")),
+    (f"jan jan feb {AUDIT}", 0, "holds, in 5 parts\n"),
+    *((f"{months} {AUDIT}", 6, "overlap")
+      for months in ("jan deletingfeb feb", "jan skippingfeb feb", "shortfeb oldkeysjan")),
     ("at25 --after head", 6, "older than the head of 40 blocks"),
     ("shortmar --after feb --accept-unlinked 40", 6, "older than the head of 40 blocks"),
     ("forkmar --after feb --accept-unlinked 40", 6, "somebody rewrote it"),
@@ -295,7 +317,9 @@ CASES = (
     ("siblingmar --after at14", 0, ""),
     (f"jan feb siblingmar {AUDIT}", 6, "not made after the part before it"),
     (f"jan feb pastmar {AUDIT}", 6, "for revision 8, and its head has revision 9"),
-    ("jan feb pastmar --after at9 --append-only", 0, "holds, as of the past revision 8, in 4"),
+    ("jan feb pastmar --after at9 --append-only", 6, "for revision 8"),
+    ("jan feb pastmar --after at9 --append-only --at 8", 0,
+     "holds, as of the past revision 8, in 4"),
     (f"jan feb mar {AUDIT} --head head", 0, "holds, in 4 parts\n"),
     (f"stalejan feb {AUDIT} --max-age 1000000000", 0, "holds, in 2 parts\n"),
     (f"jan feb stalemar {AUDIT} --max-age 1000000000", 6, "too long ago"),
@@ -315,6 +339,7 @@ CASES = (
     ("restoredmar --after at25head RESTORE", 6, "restored to slot 29 since the file"),
     ("recoveredmar --after at25head", 6, "keys of slot 30, as after `cairn key recover`"),
     ("renewedapr", 6, "30:"), ("renewedmar renewedapr --after at25head", 0, "holds\n"),
+    ("renewedapr --after renewedapr", 6, "30:"),
     ("renewedapr --after renewedmar", 0, "nodes 2 and 3 at slot 30"),
     *((f"{months} {AUDIT}", code, output)
       for pair, code, output in (("shortfeb samehead", 0, "holds, in 2 parts\n"),
@@ -323,7 +348,8 @@ CASES = (
     ("stripped shortfeb oldkeysmar --after at9", 6, "it lacks the keys of slot 14"),
     ("stripped shortfeb mar --after at9", 0, "holds, in 2 parts\n"),
     ("forkhead shortfeb forkdropped --after at9 --accept-unlinked 40", 6, "after the part before"),
-    ("restored --after restored", 0, "; these keys rest on the recovery 30:"),
+    ("restored --after restored", 6, "30:"),
+    ("restored --after restored RESTORE", 0, "; these keys rest on the recovery 30:"),
     ("restoredmar --after at25head", 6, "if your operator confirms the recovery 30:"),
     *((f"jan feb {pair} {AUDIT} --max-age 1000000000", 0, "holds, in 5 parts\n")
       for pair in ("quiet stalequiet", "stalequiet quiet")),

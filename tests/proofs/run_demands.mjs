@@ -7,7 +7,7 @@ import {
 } from '../../src/verifiers/verify.mjs';
 
 const typed = (names, type, multiple = false) => names.split(' ').map((name) => [name, { type, multiple }]);
-const options = Object.fromEntries([...typed('cluster-key head after key value author slot max-age prefix', 'string'),
+const options = Object.fromEntries([...typed('cluster-key head after key value author slot max-age prefix at', 'string'),
   ...typed('absent accept-recovery accept-unlinked accept-gap accept-change', 'string', true),
   ...typed('newest append-only continues json', 'boolean')]);
 const caught = (error) => error;
@@ -28,11 +28,11 @@ async function load(paths, values, known) {
 }
 
 async function judge(parts, values, known) {
-  const { key, value, author, slot, prefix, absent, newest, 'max-age': maxAge, 'append-only': appendOnly } = values;
+  const { key, value, author, slot, prefix, absent, newest, at, 'max-age': maxAge, 'append-only': appendOnly } = values;
   const acceptChanges = values['accept-change']?.map((word) => pairOf(word, /^(\d+):(.*)$/));
   const acceptGaps = values['accept-gap']?.map((word) => pairOf(word, /^(\d+)-(\d+)$/));
   const proven = await demand(parts, {
-    key, author, slot, prefix, absent, newest, maxAge, appendOnly, acceptChanges, acceptGaps, value: value && readFileSync(value),
+    key, author, slot, prefix, absent, newest, at, maxAge, appendOnly, acceptChanges, acceptGaps, value: value && readFileSync(value),
   });
   if (values.json) {
     const { kept, ...after } = { ...proven.continued, base: undefined };

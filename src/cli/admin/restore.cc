@@ -65,16 +65,14 @@ Result<Restored> RestoreCluster(const RestoreWords& words) {
       point.ok() ? config::FindClusterFile(words.config) : point.status();
   const Result<config::Cluster> cluster =
       path.ok() ? config::LoadCluster(path.value()) : path.status();
-  const Result<chain::Trusted> given = cluster.ok() ? GivenTrust(words.trust) : cluster.status();
+  const Result<chain::Trusted> given =
+      cluster.ok() ? TrustForBackup(words.trust, words.config) : cluster.status();
   const Status free = given.ok() ? offline::CheckFree(words.out) : given.status();
   Result<offline::BackupFiles> files = free.ok() ? offline::OpenBackupFiles(words.files) : free;
   if (!files.ok()) {
     return files.status();
   }
-  chain::Trusted trusted = given.value();
-  if (trusted.cluster_key.empty()) {
-    trusted.cluster_key = cluster->cluster_key;
-  }
+  const chain::Trusted& trusted = given.value();
   offline::BackupChain old(std::move(files).value(), trusted, config::ParametersOf(cluster.value()),
                            words.is_unsigned);
   system::Progress shown(system::Progress::Terminal());

@@ -66,15 +66,14 @@ void PrintBackupVerdict(const Context& context, const offline::BackupVerdict& ve
 }
 
 int RunVerifyBackup(const Context& context, const VerifyBackupWords& words) {
-  const Result<chain::Trusted> with_key = TrustedOf(words.trust);
-  const Result<chain::Trusted> trusted = with_key.ok() ? with_key : GivenTrust(words.trust);
+  const Result<chain::Trusted> trusted = TrustForBackup(words.trust, context.global->config);
   const Result<offline::BackupVerdict> verdict =
       trusted.ok() ? offline::VerifyBackup(words.files, trusted.value(), words.is_unsigned)
                    : trusted.status();
   if (!verdict.ok()) {
     return Refuse(context.streams, context.global->json, "backup verify", verdict.status());
   }
-  PrintBackupVerdict(context, verdict.value(), words.files, with_key.ok());
+  PrintBackupVerdict(context, verdict.value(), words.files, !trusted->cluster_key.empty());
   return Written(context.streams, Code::kOk);
 }
 

@@ -161,6 +161,7 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
       ->type_name("TIME");
   put->add_option("--receipt", put_words->receipt,
                   "save a proof of the write, which can be verified without the cluster")
+      ->check(NotEmpty("name the file for the receipt"))
       ->type_name("FILE");
   put->add_flag("--no-outcome", put_words->no_outcome,
                 "leave the outcome out of the receipt, for verifiers up to release 0.3")

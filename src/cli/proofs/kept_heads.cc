@@ -82,8 +82,7 @@ Answer SayFork(const ProofFile& older, const ProofFile& newer, const std::string
   if (out.empty()) {
     text += "; add -o FILE to keep the evidence";
   } else {
-    const Status written =
-        config::SaveText(storage::AbsolutePath(out), chain::FormatFork({older.proof, newer.proof}));
+    const Status written = SaveNewProof(out, chain::FormatFork({older.proof, newer.proof}));
     text += written.ok() ? "; the evidence is in " + out : "; " + written.message();
   }
   return {Status::Integrity(text), "", ForkJson(older.proven, newer.proven)};

@@ -9,7 +9,6 @@
 #include <ostream>
 #include <set>
 #include <system_error>
-#include <tuple>
 #include <utility>
 
 #include "api/operation.h"
@@ -22,11 +21,14 @@
 #include "client/admin.h"
 #include "client/proof_client.h"
 #include "config/file_edit.h"
+#include "core/chain/disclosure.h"
 #include "core/chain/head.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {
 namespace {
+
+constexpr int kExitIncompleteProof = 8;
 
 /// SLOT or SLOT:INDEX.
 Result<api::ReceiptCall> ParsePlace(const std::string& what) {
@@ -59,35 +61,16 @@ std::string PolicyText(const std::string& cluster_key, const Signers& signers) {
          "\nquorum majority\n";
 }
 
-/// Returns true for a directory, a device or a pipe, which a proof must not replace.
-bool IsSpecialFile(const std::string& path) {
-  std::error_code ignored;
-  const auto kind = std::filesystem::status(path, ignored);
-  return std::filesystem::exists(kind) && !std::filesystem::is_regular_file(kind);
-}
-
 bool FileExists(const std::string& file) {
   std::error_code ignored;
   return std::filesystem::exists(storage::AbsolutePath(file), ignored);
 }
 
-/// Returns kUsage if the file has a proof of changes that `statement` does not repeat from its start.
-/// After a prune, nobody can make that proof again.
-Status CheckKeepsChanges(const std::string& file,
-                         const std::optional<chain::Statement>& statement) {
-  const Result<chain::Proof> proof = std::move(ReadParts(file).front());
-  const Result<chain::Statement> old = proof.ok() && proof->statement
-                                           ? chain::DecodeStatement(proof->statement->body)
-                                           : Result<chain::Statement>(chain::Statement{});
-  const auto start_of = [](const chain::Question& q) {
-    return std::tie(q.kind, q.from, q.to, q.begin);
-  };
-  return !old.ok() || !old->is_changes() ||
-                 (statement && start_of(statement->question) == start_of(old->question))
-             ? Status::Ok()
-             : Status::Usage(file + " has the proof of the changes from revision " +
-                             std::to_string(old->question.begin.revision) +
-                             " on, which an audit may still need; name another file");
+Status CheckCurrent(const client::HeadMemory::Met& met) {
+  return met.lacks_recovery
+             ? Status::Integrity(
+                   met.news + "; connect to the restored cluster, or omit that --accept-recovery")
+             : Status::Ok();
 }
 
 void PrintNews(const Invocation& verb, const client::HeadMemory::Met& met) {
@@ -102,28 +85,24 @@ void PrintNews(const Invocation& verb, const client::HeadMemory::Met& met) {
 }
 
 int WriteProof(const Invocation& verb, const std::string& op,
-               const Result<client::HeadMemory::Met>& met, const std::string& file) {
-  if (met.ok() && !file.empty() && IsSpecialFile(storage::AbsolutePath(file))) {
-    return Reject(
-        verb, op,
-        Status::Usage(file + " is not a regular file; name a file, or omit -o to print the proof"));
+               const Result<client::HeadMemory::Met>& met, const std::string& file,
+               bool replaces = false) {
+  Status written = met.ok() ? CheckCurrent(met.value()) : met.status();
+  const std::string bytes = written.ok() ? chain::FormatProof(met->proof) : "";
+  if (written.ok() && !file.empty()) {
+    written =
+        replaces ? config::SaveText(storage::AbsolutePath(file), bytes) : SaveNewProof(file, bytes);
   }
-  if (met.ok() && !file.empty() && met->proof.after.size != 0) {
-    if (const Status kept = CheckKeepsChanges(file, std::nullopt); !kept.ok()) {
-      return Reject(verb, op, kept);
-    }
-  }
-  const std::string bytes = met.ok() ? chain::FormatProof(met->proof) : "";
-  const Status written = met.ok() && !file.empty()
-                             ? config::SaveText(storage::AbsolutePath(file), bytes)
-                             : met.status();
   if (!written.ok()) {
     return Reject(verb, op, written);
   }
   const std::string& key = met->proven.head.head.origin;
   if (verb.json) {
-    text::Json json{{"op", op}, {"ok", true}, {"cluster_key", key}};
+    text::Json json{{"op", op}, {"ok", !met->is_incomplete}, {"cluster_key", key}};
     json[file.empty() ? "proof" : "file"] = file.empty() ? bytes : file;
+    if (met->is_incomplete) {
+      json.update({{"error", CodeName(Code::kOther)}, {"message", met->news}});
+    }
     *verb.streams.out << text::Dump(json) << "\n";
   } else if (file.empty()) {
     *verb.streams.out << bytes;
@@ -132,7 +111,8 @@ int WriteProof(const Invocation& verb, const std::string& op,
                       << key << "\n";
   }
   PrintNews(verb, met.value());
-  return Written(verb.streams, Code::kOk);
+  const int code = Written(verb.streams, Code::kOk);
+  return code == 0 && met->is_incomplete ? kExitIncompleteProof : code;
 }
 
 /// Usage if WriteProof could not create the file.
@@ -142,8 +122,8 @@ Status CheckProofPath(const std::string& file, const char* what) {
     return Status::Usage("can't save the " + std::string(what) + " as " + path + ": " + why +
                          "; name another file; nothing was sent");
   };
-  if (IsSpecialFile(path)) {
-    return unusable("it is not a regular file");
+  if (const Status unused = CheckUnused(file); !unused.ok()) {
+    return Status::Usage(unused.message() + "; nothing was sent");
   }
   const std::string draft = config::DraftName(path);
   const storage::FileDescriptor probe(
@@ -153,6 +133,16 @@ Status CheckProofPath(const std::string& file, const char* what) {
   }
   ::unlink(draft.c_str());
   return Status::Ok();
+}
+
+Result<client::HeadMemory::Met> WithoutOtherValues(const std::string& key,
+                                                   client::HeadMemory::Met met) {
+  if (chain::HideOtherValues(key, &met.proof) && !met.proof.statement) {
+    return Status::Usage(
+        "the write is in a transaction with other values, and without its outcome only the whole "
+        "transaction proves it; to disclose those values, add --whole-request");
+  }
+  return met;
 }
 
 /// `words.what`: SLOT or SLOT:INDEX; empty: the last write of the key. `words.file`: empty: standard output.
@@ -185,6 +175,9 @@ int RunReceipt(const Invocation& verb, const Words& words, const chain::Trusted&
     met = Status::Usage("the block at slot " + words.what + " has " +
                         std::to_string(met->proven.block.request_count) + " requests: write " +
                         words.what + ":INDEX, counted from 0, or --of KEY");
+  }
+  if (met.ok() && !words.key.empty() && !words.whole_request) {
+    met = WithoutOtherValues(words.key, std::move(met).value());
   }
   return WriteProof(verb, "receipt", met, words.file);
 }
@@ -230,7 +223,7 @@ int RefreshReceipt(const Invocation& verb, const Words& words, const chain::Trus
                                            : "the nodes can't sign the request's outcome again")
                       << ", so the earlier receipt is kept as " << kept << "\n";
   }
-  return WriteProof(verb, "receipt", renewed, file);
+  return WriteProof(verb, "receipt", renewed, file, /*replaces=*/true);
 }
 
 /// Prints, or writes into the file, a signed head that covers at least the slot. `older`: it shows
@@ -361,7 +354,8 @@ void AddReceipt(CLI::App* app, const std::shared_ptr<Context>& context) {
               words, Receipt);
   receipt->add_option("WHAT", words->what, "SLOT, SLOT:INDEX, or `refresh` for a newer head")
       ->type_name("");
-  receipt->add_option("FILE,-o,--out", words->file, "the file to write (default: standard output)")
+  receipt->add_option("FILE,-o,--out", words->file, "the file to create (default: standard output)")
+      ->check(NotEmpty("name the file for the receipt"))
       ->type_name("FILE");
   CLI::Option* of =
       receipt->add_option("--of", words->key, "prove the last write of KEY")->type_name("KEY");
@@ -369,6 +363,11 @@ void AddReceipt(CLI::App* app, const std::shared_ptr<Context>& context) {
       AddAt(receipt, words, "--at", "prove the last put or delete of KEY up to this revision")
           ->needs(of);
   receipt->add_flag("--hash-only", words->hash_only, "leave the value out; its hash stays");
+  receipt
+      ->add_flag("--whole-request", words->whole_request,
+                 "also disclose the other values of KEY's transaction")
+      ->needs(of)
+      ->excludes("--hash-only");
   receipt->add_flag("--no-outcome", words->no_outcome,
                     "leave the outcome out, for verifiers up to release 0.3");
   receipt->add_option("--archive", words->archive, "take a pruned block from this archive")
@@ -383,7 +382,8 @@ void AddHead(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto words = std::make_shared<Words>();
   CLI::App* head =
       AddVerb(app, context, "head", "Print a signed head of the cluster's history", words, Head);
-  head->add_option("-o,--out", words->file, "the file to write (default: standard output)")
+  head->add_option("-o,--out", words->file, "the file to create (default: standard output)")
+      ->check(NotEmpty("name the file for the head"))
       ->type_name("FILE");
   head->add_option("--at-least", words->from, "the head must cover this slot")->type_name("SLOT");
   head->add_option("--since", words->older,
@@ -440,11 +440,7 @@ void PrintProvenChanges(const Invocation& verb, const client::HeadMemory::Met& p
   }
 }
 
-Status CheckGetWithProof(const Words& words, bool of_changes) {
-  if (std::error_code ignored;
-      of_changes && std::filesystem::equivalent(words.file, words.trust.after, ignored)) {
-    return Status::Usage("the audit still needs the file of --after; give --proof another name");
-  }
+Status CheckGetWithProof(const Words& words) {
   if (words.at == Revision{0}) {
     return Status::Usage("revisions begin at 1; omit --at for the newest one");
   }
@@ -455,6 +451,10 @@ Status CheckGetWithProof(const Words& words, bool of_changes) {
   }
   if (!words.end.empty() && (words.end <= words.key || words.end.size() > kMaxKeyBytes)) {
     return Status::Usage("--to takes a key that comes after KEY");
+  }
+  // A part from an earlier run would pass for a part of this proof.
+  if (Status unused = CheckUnused(words.file + ".part2"); !unused.ok()) {
+    return unused;
   }
   return words.file == "-" ? Status::Usage("--proof takes the name of a file, not standard output")
                            : CheckProofPath(words.file, "proof");
@@ -476,10 +476,8 @@ struct SavedParts {
 /// With --after, all parts go into one file, which is saved with the last part.
 Status SavePart(const Words& words, const client::HeadMemory::Met& part, SavedParts* all) {
   const chain::Statement& statement = *part.proven.statement;
-  if (!words.trust.after.empty() && all->audit.empty()) {
-    if (Status kept = CheckKeepsChanges(words.file, statement); !kept.ok()) {
-      return kept;
-    }
+  if (Status current = CheckCurrent(part); !current.ok()) {
+    return current;
   }
   all->audit += chain::FormatProof(part.proof);
   if (all->audit.size() > chain::kMaxAuditBytes) {
@@ -490,11 +488,7 @@ Status SavePart(const Words& words, const client::HeadMemory::Met& part, SavedPa
   if (words.trust.after.empty() ||
       (statement.next.empty() && statement.next_position.revision == 0)) {
     const std::string file = all->NextFile(words);
-    Status saved = CheckProofPath(file, "proof");
-    saved = saved.ok()
-                ? config::SaveText(storage::AbsolutePath(file), std::exchange(all->audit, {}))
-                : saved;
-    if (!saved.ok()) {
+    if (Status saved = SaveNewProof(file, std::exchange(all->audit, {})); !saved.ok()) {
       return saved;
     }
     all->files.push_back(file);
@@ -540,7 +534,7 @@ int ReportSaved(const Invocation& verb, const char* op, bool of_changes, bool is
 int GetWithProof(const Invocation& verb, const Words& words, bool of_changes) {
   const char* const op = of_changes ? "history" : "get";
   const Result<chain::Trusted> trusted = GivenTrust(words.trust);
-  if (const Status usable = trusted.ok() ? CheckGetWithProof(words, of_changes) : trusted.status();
+  if (const Status usable = trusted.ok() ? CheckGetWithProof(words) : trusted.status();
       !usable.ok()) {
     return Reject(verb, op, usable);
   }
@@ -566,18 +560,13 @@ int GetWithProof(const Invocation& verb, const Words& words, bool of_changes) {
                       : Status(status.code(), status.message() + "; the proof ends early, with " +
                                                   all.files.back()));
   }
-  if (FileExists(all.NextFile(words))) {
-    *verb.streams.err << all.NextFile(words)
-                      << " is left from an earlier run, and is no part of this proof\n";
-  }
   return ReportSaved(verb, op, of_changes, all.count == 0 && !words.is_range(), all);
 }
 
 int PutWithReceipt(const Invocation& verb, const Words& words,
                    int (*put)(const Invocation&, const Words&)) {
   const Result<chain::Trusted> trusted = GivenTrust(words.trust);
-  Status usable = trusted.ok() ? CheckProofPath(words.receipt, "receipt") : trusted.status();
-  usable = usable.ok() && trusted->kept ? CheckKeepsChanges(words.receipt, std::nullopt) : usable;
+  const Status usable = trusted.ok() ? CheckProofPath(words.receipt, "receipt") : trusted.status();
   if (!usable.ok()) {
     return Reject(verb, "put", usable);
   }

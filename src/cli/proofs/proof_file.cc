@@ -1,5 +1,9 @@
 #include "cli/proofs/proof_file.h"
 
+#include <fcntl.h>
+
+#include <cerrno>
+#include <cstdlib>
 #include <filesystem>
 #include <memory>
 #include <utility>
@@ -8,26 +12,59 @@
 #include "base/text/lines.h"
 #include "base/text/mistake.h"
 #include "base/text/text.h"
+#include "client/head_memory.h"
+#include "client/link/acquaintance.h"
 #include "config/cluster.h"
+#include "config/file_edit.h"
 #include "core/chain/recovery.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {
 namespace {
 
-/// The key in the cluster file that other verbs would use; empty if there is none.
-std::string ConfiguredKey() {
-  const Result<std::string> path = config::FindClusterFile("");
-  const Result<config::Cluster> cluster =
-      path.ok() ? config::LoadCluster(path.value()) : Result<config::Cluster>(path.status());
-  return cluster.ok() ? cluster->cluster_key : "";
+constexpr std::size_t kProofChunkBytes = std::size_t{1} << 20;
+
+Result<config::Cluster> FindCluster(const std::string& config) {
+  const Result<std::string> path = config::FindClusterFile(config);
+  return path.ok() ? config::LoadCluster(path.value()) : path.status();
 }
 
-/// The auditor has verified this file, so its keys and recoveries are trusted as they are.
-Result<chain::Proven> OpenKept(const std::string& path) {
-  const Result<chain::Proof> last = std::move(ReadParts(path).back());
-  return last.ok() ? chain::CheckProof(last.value(), chain::ClaimedBy(last.value()))
-                   : last.status();
+/// Anybody with a backup can restore it and sign such a file, so its recoveries must be accepted too.
+Result<chain::Proven> OpenKept(const std::string& path, chain::Trusted trusted, bool is_offline) {
+  const Result<chain::Proof> last = ReadLastPart(path);
+  Status status = last.status();
+  if (status.ok()) {
+    trusted.cluster_key = chain::ClaimedBy(last.value()).cluster_key;  // Audit compares the keys.
+    status = is_offline
+                 ? status
+                 : client::HeadMemory(client::StateDirectory("heads")).AddRecoveries(&trusted);
+  }
+  return status.ok() ? chain::CheckProof(last.value(), trusted) : status;
+}
+
+Status LargerThanAnyProof() { return Status::Integrity("the file is larger than any proof"); }
+
+Status UnreadableProof(const std::string& path, const std::string& why) {
+  return Status::Usage("can't read it: " +
+                       (system::IsMissingSecret(path) ? "there is no such path" : why));
+}
+
+/// Appends the lines of the file's next chunk to `text`, as text::BareText would.
+Status ReadProofChunk(const std::string& path, int file, text::LineReader* lines,
+                      std::size_t* total, std::string* text) {
+  const Result<std::string> chunk = system::ReadAll(file, kProofChunkBytes);
+  if (!chunk.ok()) {
+    return UnreadableProof(path, chunk.status().message());
+  }
+  *total += chunk->size();
+  lines->Add(chunk.value());
+  while (const std::optional<text::Line> line = lines->Next()) {
+    text->append(text::Trim(line->text)).push_back('\n');
+  }
+  if (*total > (lines->error().ok() ? chain::kMaxAuditBytes : chain::kMaxProofBytes)) {
+    return LargerThanAnyProof();
+  }
+  return lines->error().ok() ? Status::Ok() : Status::Integrity(lines->error().message());
 }
 
 }  // namespace
@@ -41,6 +78,9 @@ void AddTrust(CLI::App* verb, TrustWords* words) {
   verb->add_option("--cluster-key", words->cluster_key,
                    "the cluster's key, as `cairn key` prints it (default: $CAIRN_CLUSTER_KEY, "
                    "else the one in the cluster file)")
+      ->check([](const std::string& key) {
+        return key.empty() ? "the value is empty; give the line that `cairn key` prints" : "";
+      })
       ->envname("CAIRN_CLUSTER_KEY")
       ->type_name("KEY");
   verb->add_option("--accept-recovery", words->recoveries,
@@ -49,8 +89,13 @@ void AddTrust(CLI::App* verb, TrustWords* words) {
       ->allow_extra_args(false);
 }
 
-Result<chain::Trusted> GivenTrust(const TrustWords& words) {
+Result<chain::Trusted> GivenTrust(const TrustWords& words, bool is_offline) {
   const std::string key = BareWord(words.cluster_key);
+  if (const char* const variable = std::getenv("CAIRN_CLUSTER_KEY");
+      key.empty() && variable != nullptr && *variable == '\0') {
+    return Status::Usage(
+        "CAIRN_CLUSTER_KEY is empty; set it to the line that `cairn key` prints, or unset it");
+  }
   if (!key.empty() && !chain::IsOrigin(key)) {
     return Status::Usage(text::QuoteUnlessSecret(words.cluster_key, 80) +
                          " is not a cluster key: use the line that `cairn key` prints");
@@ -66,7 +111,7 @@ Result<chain::Trusted> GivenTrust(const TrustWords& words) {
     trusted.recoveries.insert(*recovery);
   }
   if (!words.after.empty()) {
-    Result<chain::Proven> kept = OpenKept(words.after);
+    Result<chain::Proven> kept = OpenKept(words.after, trusted, is_offline);
     if (!kept.ok()) {
       return Status(kept.status().code(),
                     "--after " + words.after + ": " + kept.status().message());
@@ -78,12 +123,13 @@ Result<chain::Trusted> GivenTrust(const TrustWords& words) {
 }
 
 Result<chain::Trusted> TrustedOf(const TrustWords& words) {
-  Result<chain::Trusted> given = GivenTrust(words);
+  Result<chain::Trusted> given = GivenTrust(words, /*is_offline=*/true);
   if (!given.ok() || !given->cluster_key.empty()) {
     return given;
   }
   chain::Trusted trusted = std::move(given).value();
-  trusted.cluster_key = ConfiguredKey();
+  const Result<config::Cluster> cluster = FindCluster("");
+  trusted.cluster_key = cluster.ok() ? cluster->cluster_key : "";
   return trusted.cluster_key.empty()
              ? Status::Usage(
                    "verifying a proof needs the cluster key: add --cluster-key "
@@ -92,20 +138,38 @@ Result<chain::Trusted> TrustedOf(const TrustWords& words) {
              : Result<chain::Trusted>(std::move(trusted));
 }
 
+Result<chain::Trusted> TrustForBackup(const TrustWords& words, const std::string& config) {
+  Result<chain::Trusted> given = GivenTrust(words);
+  const Result<config::Cluster> cluster = FindCluster(config);
+  if (!given.ok() || !given->cluster_key.empty() || !cluster.ok()) {
+    return given;
+  }
+  chain::Trusted trusted = std::move(given).value();
+  trusted.cluster_key = cluster->cluster_key;
+  if (!trusted.cluster_key.empty()) {
+    return trusted;
+  }
+  const client::Acquaintance known(cluster.value(), client::StateDirectory("clusters"));
+  const client::HeadMemory memory(client::StateDirectory("heads"));
+  const auto earlier = known.Recall() ? std::nullopt : known.RecallEarlier();
+  const Result<std::string> key = memory.KeyOf(earlier ? earlier->formed : known.Recall());
+  trusted.cluster_key = key.ok() ? key.value() : "";
+  const Status status = trusted.cluster_key.empty() ? key.status() : memory.AddRecoveries(&trusted);
+  return status.ok() ? Result<chain::Trusted>(std::move(trusted)) : status;
+}
+
 Result<std::string> ReadSignedText(const std::string& path, std::size_t most) {
   // UTF-16 takes two bytes for one.
   if (std::error_code failed; std::filesystem::file_size(path, failed) > 2 * most && !failed) {
-    return Status::Integrity("the file is larger than any proof");
+    return LargerThanAnyProof();
   }
   const Result<std::string> bytes = storage::ReadSmallFile(storage::AbsolutePath(path), 2 * most);
   if (!bytes.ok()) {
-    return Status::Usage("can't read it: " + (system::IsMissingSecret(path)
-                                                  ? "there is no such path"
-                                                  : bytes.status().message()));
+    return UnreadableProof(path, bytes.status().message());
   }
   Result<std::string> text = text::BareText(bytes.value());
   if (!text.ok() && bytes->size() > 2 * chain::kMaxProofBytes) {
-    return Status::Integrity("the file is larger than any proof");
+    return LargerThanAnyProof();
   }
   return text.ok() ? std::move(text) : Status::Integrity(text.status().message());
 }
@@ -125,21 +189,62 @@ Result<ProofFile> OpenProof(const std::string& path, const chain::Trusted& trust
                      : proven.status();
 }
 
-std::vector<Result<chain::Proof>> ReadParts(const std::string& path) {
-  const Result<std::string> text = ReadSignedText(path, chain::kMaxAuditBytes / 2);
-  if (!text.ok()) {
-    return {text.status()};
+void ReadParts(const std::string& path, const std::function<void(Result<chain::Proof>)>& take) {
+  const std::string absolute = storage::AbsolutePath(path);
+  const system::FileDescriptor file(::open(absolute.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file.valid()) {
+    return take(UnreadableProof(
+        path, errno == ENOENT ? "there is no " + absolute : storage::ErrnoText(errno)));
   }
-  std::vector<Result<chain::Proof>> parts;
-  for (const std::string_view part : chain::SplitProofs(text.value())) {
-    parts.push_back(part.size() > chain::kMaxProofBytes
-                        ? Status::Integrity("the file is larger than any proof")
-                        : chain::ParseProof(std::string(text::Trim(part)) + "\n"));
-    if (!parts.back().ok()) {
-      break;
+  text::LineReader lines;
+  std::string text;
+  for (std::size_t total = 0; !lines.ended();) {
+    if (const Status read = ReadProofChunk(path, file.get(), &lines, &total, &text); !read.ok()) {
+      return take(read);
     }
+    text.erase(0, text.find_first_not_of('\n'));
+    const std::vector<std::string_view> parts = chain::SplitProofs(text);
+    for (const std::string_view& part : parts) {
+      if (part.size() > chain::kMaxProofBytes) {
+        return take(LargerThanAnyProof());
+      }
+      if (&part == &parts.back() && !lines.ended()) {
+        break;  // The next chunk may continue this part.
+      }
+      Result<chain::Proof> proof = chain::ParseProof(std::string(text::Trim(part)) + "\n");
+      const bool is_broken = !proof.ok();
+      take(std::move(proof));
+      if (is_broken) {
+        return;
+      }
+    }
+    text.erase(0, text.size() - parts.back().size());
   }
-  return parts;
+}
+
+Result<chain::Proof> ReadLastPart(const std::string& path) {
+  Result<chain::Proof> last = chain::Proof();
+  ReadParts(path, [&last](Result<chain::Proof> part) { last = std::move(part); });
+  return last;
+}
+
+Status CheckUnused(const std::string& file) {
+  std::error_code ignored;
+  const auto kind = std::filesystem::status(file, ignored);
+  if (!std::filesystem::exists(kind)) {
+    return Status::Ok();
+  }
+  if (!std::filesystem::is_regular_file(kind)) {
+    return Status::Usage(file + " is not a regular file; name another file");
+  }
+  return std::filesystem::is_empty(file, ignored)
+             ? Status::Ok()
+             : Status::Usage(file + " exists, and a proof replaces no file; name another file");
+}
+
+Status SaveNewProof(const std::string& file, const std::string& bytes) {
+  const Status unused = CheckUnused(file);
+  return unused.ok() ? config::SaveText(storage::AbsolutePath(file), bytes) : unused;
 }
 
 std::string HeadText(const chain::Proven& proven) {

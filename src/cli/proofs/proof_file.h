@@ -3,6 +3,7 @@
 
 #include <CLI/CLI.hpp>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -22,10 +23,15 @@ struct TrustWords {
 /// A key from "$(cat FILE)" without the mark and the CR that the file may have.
 [[nodiscard]] std::string BareWord(const std::string& word);
 void AddTrust(CLI::App* verb, TrustWords* words);
-/// Usage, with the form to write, if a word is wrong. There may be no key.
-[[nodiscard]] Result<chain::Trusted> GivenTrust(const TrustWords& words);
+/// Usage, with the form to write, if a word is wrong. There may be no key. Unless `is_offline`, the file
+/// of --after may also have the recoveries of the remembered head.
+[[nodiscard]] Result<chain::Trusted> GivenTrust(const TrustWords& words, bool is_offline = false);
 /// The same with the key in the cluster file if none is given. Usage if there is none either.
 [[nodiscard]] Result<chain::Trusted> TrustedOf(const TrustWords& words);
+/// Returns the given key, else that of the cluster file, else the key and the recoveries that this client
+/// remembers for that file. There may be no key. `config` is the value of --config.
+[[nodiscard]] Result<chain::Trusted> TrustForBackup(const TrustWords& words,
+                                                    const std::string& config);
 
 struct ProofFile {
   chain::Proof proof;
@@ -41,8 +47,14 @@ struct ProofFile {
 /// The same, and checks it.
 [[nodiscard]] Result<ProofFile> OpenProof(const std::string& path, const chain::Trusted& trusted);
 
-/// Reads a file with one proof or several. An error in the file, or in a part, is the last element.
-[[nodiscard]] std::vector<Result<chain::Proof>> ReadParts(const std::string& path);
+/// Passes each proof in the file to `take`, and holds only one in memory. An error is the last call.
+void ReadParts(const std::string& path, const std::function<void(Result<chain::Proof>)>& take);
+[[nodiscard]] Result<chain::Proof> ReadLastPart(const std::string& path);
+
+/// Returns kUsage if the path exists and is not an empty file. No proof replaces a file, because that
+/// could be a backup, the start of an audit, or the only proof of pruned changes.
+[[nodiscard]] Status CheckUnused(const std::string& file);
+[[nodiscard]] Status SaveNewProof(const std::string& file, const std::string& bytes);
 
 /// "40 blocks, signed by nodes 1, 4 and 5 of 5 members, 2026-11-23 02:04:56.000000 UTC"
 [[nodiscard]] std::string HeadText(const chain::Proven& proven);

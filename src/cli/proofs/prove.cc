@@ -7,7 +7,9 @@
 #include <memory>
 #include <optional>
 #include <ostream>
+#include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -56,6 +58,7 @@ struct ProveWords {
   std::optional<std::string> author;
   std::vector<std::string> accepted_changes;
   std::vector<std::string> accepted_gaps;
+  bool is_unverified = false;  // `prove show` trusts the keys that the file itself names.
 };
 
 /// Returns the digest of the value that the proof shows for the wanted key, or nothing for a delete.
@@ -165,20 +168,6 @@ Status CheckFileDemands(const ProveWords& words, const ProofFile& file) {
   return words.author ? CheckAuthor(*words.author, file.proven) : Status::Ok();
 }
 
-std::string AuthorOf(const ProofFile& file) {
-  return file.author.empty() ? config::AuthorText({}, file.proven.request->request.author)
-                             : file.author;
-}
-
-std::string WhatText(const ProofFile& file) {
-  const chain::ProvenRequest& proven = *file.proven.request;
-  return proven.shown
-             ? RequestText(proven.request, AuthorOf(file))
-             : api::NameOf(proven.request.op) +
-                   (proven.request.key.empty() ? "" : " " + text::Quote(proven.request.key)) +
-                   ", with a value that is not shown; its SHA-256 is " + proven.digest.Hex();
-}
-
 /// Whether the remembered head of the cluster, if there is one, allows this proof. Empty: there is
 /// nothing to say. Integrity: the two exclude each other.
 Result<std::string> CompareWithMemory(const ProofFile& file, const chain::Trusted& trusted) {
@@ -205,30 +194,15 @@ Result<std::string> CompareWithMemory(const ProofFile& file, const chain::Truste
   return (known.kinship == chain::Kinship::kUnknown ? "not compared with " : "agrees with ") + head;
 }
 
-std::string ProvenText(const ProofFile& file) {
-  const chain::Proven& proven = file.proven;
-  std::string text;
-  if (const Slot slot = RetiredAt(proven)) {
-    text =
-        "  keys     retired at slot " + std::to_string(slot) + "; a refreshed proof is stronger\n";
-  }
-  if (proven.request) {
-    text += "  request  " + WhatText(file) + "\n";
-  }
-  if (proven.statement) {
-    text += StatementText(file);
-  } else if (proven.request) {
-    text += "           this receipt shows that the request was decided, not that it took effect\n";
-  }
-  return text + "  block    slot " + std::to_string(proven.block.slot) + ", " +
-         text::TimeText(proven.block.time) + ", " + proven.hash.Hex() + "\n  head     " +
-         HeadText(proven) + "\n" + (file.memory.empty() ? "" : "  history  " + file.memory + "\n");
+std::string VerdictOn(const ProveWords& words, const chain::ProofGroup& group) {
+  return words.is_unverified
+             ? "is not verified; `cairn prove verify` checks it against your cluster key"
+             : VerdictText(words.demands, group);
 }
 
 /// Returns a file's line of output. A field that does not apply is null.
 text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file,
-                      const chain::Demands& demands, const chain::ProofGroup& group,
-                      bool is_first) {
+                      const ProveWords& words, const chain::ProofGroup& group, bool is_first) {
   text::Json json{{"file", path}, {"ok", group.status.ok()}};
   if (!group.status.ok()) {
     json["error"] = CodeName(group.status.code());
@@ -239,6 +213,7 @@ text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file,
   }
   const chain::Proven& proven = file->proven;
   json["error"] = nullptr;
+  json["verified"] = !words.is_unverified;
   json["slot"] = proven.block.slot;
   json["index"] = proven.request ? text::Json(proven.request->index) : text::Json(nullptr);
   json["block"] = proven.hash.Hex();
@@ -259,11 +234,11 @@ text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file,
     const char* const range = proven.statement->is_changes() ? "changes" : "entries";
     json[proven.request ? "outcome" : range] = StatementJson(file.value());
   }
-  json["parts"] = group.parts.size();
+  json["parts"] = group.parts.size() + group.repeats.size();
   json["abandoned"] = proven.abandoned == 0 ? text::Json() : text::Json(proven.abandoned);
   json["retired"] = RetiredAt(proven) == 0 ? text::Json() : text::Json(RetiredAt(proven));
   json["after"] = ContinuationJson(proven);
-  json["verdict"] = is_first ? text::Json(VerdictText(demands, group)) : text::Json();
+  json["verdict"] = is_first ? text::Json(VerdictOn(words, group)) : text::Json();
   json["size"] = proven.head.head.size;
   json["signers"] = text::Json::array();
   for (const auto& [node, seconds] : proven.head.signed_at) {
@@ -295,6 +270,20 @@ Status CheckGroup(const ProveWords& words, const chain::ProofGroup& group,
   return status.ok() ? CheckRequest(words, PartWithKey(group, words.key.value_or(""))) : status;
 }
 
+/// Returns the name of the group's first file, or those of all files of an audit.
+std::string NameOfGroup(const chain::ProofGroup& group, const std::vector<NamedProof>& files,
+                        const IndexOfProof& index) {
+  std::set<std::string_view> seen;
+  std::string names;
+  for (const chain::Proven* part : group.All()) {
+    const std::string& path = files[index.at(part)].path;
+    if (names.empty() || part->continued) {
+      names += seen.insert(path).second ? ", " + text::Printable(path) : "";
+    }
+  }
+  return (seen.size() > 1 ? "the audit of " : "") + names.substr(2);
+}
+
 /// Checks the demands, prints one verdict for each group of files, and returns the first error code.
 Code PrintVerdicts(const Streams& streams, const char* command, const ProveWords& words,
                    const std::vector<NamedProof>& files) {
@@ -309,7 +298,7 @@ Code PrintVerdicts(const Streams& streams, const char* command, const ProveWords
   std::vector<const chain::ProofGroup*> group_of(files.size());
   for (chain::ProofGroup& group : groups) {
     group.status = CheckGroup(words, group, files, index);
-    for (const chain::Proven* part : group.parts) {
+    for (const chain::Proven* part : group.All()) {
       group_of[index[part]] = &group;
     }
   }
@@ -322,21 +311,18 @@ Code PrintVerdicts(const Streams& streams, const char* command, const ProveWords
     code = code == Code::kOk ? group.status.code() : code;
     const std::string path = system::ShownPath(given_path, given_path);
     if (words.json) {
-      *streams.out << text::Dump(ProvenJson(path, file, words.demands, group, is_first)) << "\n";
+      *streams.out << text::Dump(ProvenJson(path, file, words, group, is_first)) << "\n";
     } else if (is_first && !group.status.ok()) {
-      const bool is_audit = file.ok() && file->proven.continued;
-      const std::string& last = is_audit ? files[index[group.parts.back()]].path : path;
       *streams.err << "cairn prove " << command << ": "
-                   << (last == path ? "" : "the audit from " + text::Printable(path) + " to ")
-                   << text::Printable(last) << ": " << text::EscapeInvisible(group.status.message())
-                   << "\n";
+                   << (file.ok() ? NameOfGroup(group, files, index) : text::Printable(path)) << ": "
+                   << text::EscapeInvisible(group.status.message()) << "\n";
     } else if (is_first) {
-      *streams.out << text::Printable(path) << " " << VerdictText(words.demands, group) << "\n"
+      *streams.out << NameOfGroup(group, files, index) << " " << VerdictOn(words, group) << "\n"
                    << ContinuationText(*group.parts.back());
-      for (const chain::Proven* part : group.parts) {
+      const std::vector<const chain::Proven*> all = group.All();
+      for (const chain::Proven* part : all) {
         const NamedProof& named = files[index[part]];
-        *streams.out << (group.parts.size() > 1 ? "  part     " + text::Printable(named.path) + "\n"
-                                                : "")
+        *streams.out << (all.size() > 1 ? "  part     " + text::Printable(named.path) + "\n" : "")
                      << text::EscapeInvisible(ProvenText(named.file.value()));
       }
     }
@@ -383,7 +369,7 @@ struct Judge {
     // In an audit, a proof needs the one that it continues, so the smallest heads come first.
     std::multimap<std::pair<Slot, Slot>, std::pair<std::size_t, chain::Proof>> waiting;
     for (const std::string& path : words->files) {
-      for (Result<chain::Proof>& part : ReadParts(path)) {
+      ReadParts(path, [&](Result<chain::Proof> part) {
         const Result<chain::SignedHead> unchecked =
             part.ok() ? chain::OpenHead(part->head, trusted.cluster_key, {}) : part.status();
         if (audit && unchecked.ok()) {
@@ -393,7 +379,7 @@ struct Judge {
         } else {
           files.push_back({path, part.ok() ? Check(std::move(part).value()) : part.status()});
         }
-      }
+      });
     }
     for (auto& [order, part] : waiting) {
       files[part.first].file = Check(std::move(part.second));
@@ -446,7 +432,7 @@ int Verify(const ProveWords& given, const Streams& streams) {
     judge.audit.emplace(trusted.value());
   }
   if (!words.head_file.empty()) {
-    const Result<chain::Proof> last = std::move(ReadParts(words.head_file).back());
+    const Result<chain::Proof> last = ReadLastPart(words.head_file);
     Result<chain::Proven> head =
         last.ok() ? chain::CheckProof(last.value(), trusted.value()) : last.status();
     if (!head.ok()) {
@@ -466,11 +452,13 @@ int Verify(const ProveWords& given, const Streams& streams) {
 }
 
 /// Checks the file against the keys in it, so these are what is left for the user to compare.
-int Show(const ProveWords& words, const Streams& streams) {
+int Show(const ProveWords& given, const Streams& streams) {
+  ProveWords words = given;
+  words.is_unverified = true;
   const std::string& path = words.files.front();
   chain::Trusted claimed;
   std::vector<NamedProof> files;
-  for (Result<chain::Proof>& part : ReadParts(path)) {
+  ReadParts(path, [&](Result<chain::Proof> part) {
     chain::Trusted own = part.ok() ? chain::ClaimedBy(part.value()) : chain::Trusted{};
     own.cluster_key = claimed.cluster_key = files.empty() ? own.cluster_key : claimed.cluster_key;
     Result<chain::Proven> proven = part.ok() ? chain::CheckProof(part.value(), own) : part.status();
@@ -478,12 +466,12 @@ int Show(const ProveWords& words, const Streams& streams) {
         {path, proven.ok() ? Result<ProofFile>({std::move(part).value(), std::move(proven).value()})
                            : proven.status()});
     claimed.recoveries.merge(own.recoveries);
-  }
+  });
   const Code code = PrintVerdicts(streams, "show", words, files);
   if (code == Code::kOk && !words.json) {
-    *streams.out << "  if this is the key of your cluster:\n  " << claimed.cluster_key << "\n";
+    *streams.out << "  it names this cluster key:\n  " << claimed.cluster_key << "\n";
     for (const auto& [slot, hash] : claimed.recoveries) {
-      *streams.out << "  and if `cairn restore` or `cairn recover` made the keys in this block:\n  "
+      *streams.out << "  and this recovery, which anybody with a backup could have made:\n  "
                    << slot << ":" << hash.Hex() << "\n";
     }
   }
@@ -522,7 +510,13 @@ void AddDemands(CLI::App* verb, ProveWords* words) {
   verb->add_option("--head", words->head_file,
                    "a recent head that you trust; detects proofs that retired keys have signed")
       ->type_name("FILE");
-  verb->add_flag("--newest", words->demands.newest, "the proof must be for its head's revision");
+  verb->add_flag("--newest", words->demands.newest,
+                 "the proof must be for its head's revision, and must extend --head");
+  verb->add_option("--at", words->demands.at,
+                   "the proof must be for this revision; without it, --absent and --append-only "
+                   "imply --newest")
+      ->check(NotNegative())
+      ->type_name("REVISION");
   verb->add_option_function<std::string>(
           "--prefix", [words](const std::string& prefix) { words->demands.prefix = prefix; },
           "the proof, with its parts, must cover all keys with this prefix")
@@ -533,7 +527,7 @@ void AddDemands(CLI::App* verb, ProveWords* words) {
   verb->add_flag("--append-only", words->demands.append_only,
                  "the proof must show that no key was ever overwritten or deleted");
   // An unset variable in a script must not switch a check off.
-  for (const char* name : {"--value", "--slot", "--head", "--absent"}) {
+  for (const char* name : {"--value", "--slot", "--head", "--absent", "--at"}) {
     verb->get_option(name)->check(NotEmpty("give a value, or omit the option"));
   }
 }
@@ -567,7 +561,7 @@ void AddProve(CLI::App* app, int* exit_code, const Streams& streams) {
   AddAfter(verify, &words->trust);
   AddDemands(verify, words.get());
   AddExceptions(verify, words.get());
-  add("show", "Print the content of a proof file, and its cluster key", Show)
+  add("show", "Print the content of a proof file without verifying it", Show)
       ->add_option("FILE", words->files, "the proof file")
       ->required()
       ->expected(1);

@@ -1,7 +1,10 @@
 #include "cli/proofs/statement_text.h"
 
+#include "api/operation.h"
 #include "api/range.h"
 #include "base/text/text.h"
+#include "cli/proofs/verdict_text.h"
+#include "cli/render/render.h"
 #include "config/cluster.h"
 
 namespace cairn::cli {
@@ -82,7 +85,41 @@ text::Json PositionJson(const chain::SpanPosition& at) {
                           : text::Json{{"revision", at.revision}, {"offset", at.offset}};
 }
 
+std::string WhatText(const ProofFile& file) {
+  const chain::ProvenRequest& proven = *file.proven.request;
+  return proven.shown
+             ? RequestText(proven.request, AuthorOf(file))
+             : api::NameOf(proven.request.op) +
+                   (proven.request.key.empty() ? "" : " " + text::Quote(proven.request.key)) +
+                   ", with a value that is not shown; its SHA-256 is " + proven.digest.Hex();
+}
+
 }  // namespace
+
+std::string AuthorOf(const ProofFile& file) {
+  return file.author.empty() ? config::AuthorText({}, file.proven.request->request.author)
+                             : file.author;
+}
+
+std::string ProvenText(const ProofFile& file) {
+  const chain::Proven& proven = file.proven;
+  std::string text;
+  if (const Slot slot = RetiredAt(proven)) {
+    text =
+        "  keys     retired at slot " + std::to_string(slot) + "; a refreshed proof is stronger\n";
+  }
+  if (proven.request) {
+    text += "  request  " + WhatText(file) + "\n";
+  }
+  if (proven.statement) {
+    text += StatementText(file);
+  } else if (proven.request) {
+    text += "           this receipt shows that the request was decided, not that it took effect\n";
+  }
+  return text + "  block    slot " + std::to_string(proven.block.slot) + ", " +
+         text::TimeText(proven.block.time) + ", " + proven.hash.Hex() + "\n  head     " +
+         HeadText(proven) + "\n" + (file.memory.empty() ? "" : "  history  " + file.memory + "\n");
+}
 
 std::string StatementText(const ProofFile& file) {
   const chain::Statement& statement = *file.proven.statement;

@@ -63,7 +63,8 @@ std::string VerdictText(const chain::Demands& demands, const chain::ProofGroup& 
     text +=
         ", only from revision " + std::to_string(first.statement->question.begin.revision) + " on";
   }
-  text += group.parts.size() == 1 ? "" : ", in " + std::to_string(group.parts.size()) + " parts";
+  const std::size_t parts = group.parts.size() + group.repeats.size();
+  text += parts == 1 ? "" : ", in " + std::to_string(parts) + " parts";
   if (const Revision restored = group.SkippedAfter()) {
     text += ", but a restore may have lost changes after revision " + std::to_string(restored);
   }

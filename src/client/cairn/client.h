@@ -244,7 +244,8 @@ class Client {
     /// The last revision at which the cluster was restored or imported, if that is in the span, or 0.
     std::uint64_t skipped_after = 0;
     bool is_newest = false;
-    /// The span begins with the empty store and crosses no restore, and no key was overwritten or deleted.
+    /// The span runs from the empty store to the newest revision, crosses no restore, and has no overwrite
+    /// or delete.
     bool is_append_only = false;
     std::uint64_t signed_at = 0;  ///< Of the oldest part.
     std::vector<Item> items;
@@ -300,6 +301,8 @@ class Client {
   Reply Receipt(const std::string& key, std::string* receipt);
   /// The receipt of the put or delete that made the version which the key had at the revision.
   Reply ReceiptAt(const std::string& key, std::uint64_t revision, std::string* receipt);
+  /// If a transaction has other values too, the key's receipt shows only hashes, unless `show` is true.
+  void ShowWholeRequests(bool show);
   /// If true, later receipts leave out the outcome, so that verifiers up to release 0.3 can read them.
   void OmitOutcomes(bool omit);
   /// Checks a receipt without a cluster, and sets `proven` if the reply is ok. `cluster_key`: the line
@@ -335,7 +338,8 @@ class Client {
     std::optional<std::string> head = {};  ///< The content of any recent proof that you trust.
     bool newest = false;
     std::optional<std::string> prefix = {};
-    std::vector<std::string> absent = {};
+    std::vector<std::string> absent = {};  ///< Implies `newest`, unless `at` is set.
+    std::optional<std::uint64_t> at = {};
   };
   /// Checks one proof of any kind, with all its parts. Returns kIntegrity if it fails a demand, lacks a part
   /// or belongs to a history that a restore abandoned. Only this check, with a head, notices retired keys.

@@ -19,6 +19,7 @@
 #include "client/retention.h"
 #include "config/find_cluster_file.h"
 #include "config/own_key.h"
+#include "core/chain/disclosure.h"
 
 namespace cairn {
 namespace {
@@ -444,6 +445,8 @@ Client::Reply Client::Put(const std::string& key, const std::string& value, std:
 
 void Client::OmitOutcomes(bool omit) { impl_->no_outcome = omit; }
 
+void Client::ShowWholeRequests(bool show) { impl_->whole_requests = show; }
+
 Client::Reply Client::Receipt(const std::string& key, std::string* receipt) {
   return ReceiptAt(key, 0, receipt);
 }
@@ -455,7 +458,11 @@ Client::Reply Client::ReceiptAt(const std::string& key, std::uint64_t revision,
   impl_->Do([&](client::Client& client) {
     const auto met =
         client::ProofClient(&client, {}, impl_->no_outcome).ReceiptAt(key, revision, false);
-    *receipt = met.ok() ? chain::FormatProof(met->proof) : "";
+    chain::Proof proof = met.ok() ? met->proof : chain::Proof();
+    if (!impl_->whole_requests) {
+      chain::HideOtherValues(key, &proof);
+    }
+    *receipt = met.ok() ? chain::FormatProof(proof) : "";
     reply = ReplyOf(met.status());
   });
   return reply;

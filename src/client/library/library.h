@@ -14,6 +14,7 @@ class Client::Impl : public client::Worker {
   using Worker::Worker;
 
   std::atomic<bool> no_outcome = false;
+  std::atomic<bool> whole_requests = false;
 };
 
 class Lease::Impl : public client::HeldLease {

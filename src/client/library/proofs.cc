@@ -211,7 +211,10 @@ Client::Reply VerifyDemands(const std::vector<std::string>& parts, const std::st
     status = demands.head ? CheckAgainstKnownHead(known.value(), parsed[i], &proven[i]) : status;
     status = status.ok() && proven[i].abandoned != 0 ? CheckNotRecovered(proven[i]) : status;
   }
-  const chain::Demands wanted{demands.newest, demands.prefix, demands.absent};
+  const chain::Demands wanted{.newest = demands.newest,
+                              .prefix = demands.prefix,
+                              .absent = demands.absent,
+                              .at = demands.at};
   return ReplyOf(status.ok() ? chain::CheckDemands(wanted, group.value()) : status);
 }
 

@@ -94,10 +94,62 @@ Status CheckSequence(const Parts& parts) {
   return expected == Cursor() ? Status::Ok() : MissingPart(expected);
 }
 
+Revision FirstRevision(const Proven* part) { return part->statement->question.begin.revision; }
+Revision LastRevision(const Proven* part) { return part->statement->question.revision; }
+/// Returns the position after a part's changes.
+Cursor EndOf(const Proven* part) {
+  return NextOf(part) != Cursor() ? NextOf(part) : Cursor({}, {LastRevision(part) + 1, 0});
+}
+
+/// Returns true if the parts cover each repeat's start, and show its changes, restore and new keys.
+bool RepeatsAddNothing(const ProofGroup& group) {
+  std::set<std::tuple<Revision, std::string_view, Hash>> shown;
+  for (const Proven* part : group.parts) {
+    for (const StatedEvent& event : part->statement->events) {
+      shown.emplace(event.revision, event.key, event.digest);
+    }
+  }
+  return std::ranges::all_of(group.repeats, [&](const Proven* repeat) {
+    const Slot list = repeat->continued->last_list;
+    const auto covers = [first = FirstRevision(repeat)](const Proven* part) {
+      return FirstRevision(part) <= first &&
+             first <= std::max(FirstRevision(part), LastRevision(part));
+    };
+    const auto has_keys = [&](const Proven* part) {
+      return part->continued->last_list == list && part->signers == repeat->signers;
+    };
+    const auto is_shown = [&shown](const StatedEvent& event) {
+      return shown.contains({event.revision, event.key, event.digest});
+    };
+    return std::ranges::any_of(group.parts, covers) &&
+           std::ranges::all_of(repeat->statement->events, is_shown) &&
+           (repeat->statement->skipped_after == 0 || group.SkippedAfter() != 0) &&
+           (list == repeat->continued->base_list || std::ranges::any_of(group.parts, has_keys));
+  });
+}
+
+/// A job that runs twice makes overlapping proofs, so this follows the joints back from the last proof.
+ProofGroup GroupAudit(const Parts& family) {
+  Parts by_end = family;
+  std::ranges::stable_sort(
+      by_end, {}, [](const Proven* part) { return std::pair(LastRevision(part), EndOf(part)); });
+  ProofGroup group;
+  for (const Proven* part : Parts(by_end.rbegin(), by_end.rend())) {
+    const Proven* const next = group.parts.empty() ? nullptr : group.parts.back();
+    const bool joins =
+        next == nullptr || (EndOf(part) <= StartOf(next) && CheckJoint(*part, *next).ok());
+    (joins ? group.parts : group.repeats).push_back(part);
+  }
+  std::ranges::reverse(group.parts);
+  return CheckSequence(group.parts).ok() && RepeatsAddNothing(group)
+             ? group
+             : ProofGroup{family, CheckSequence(family)};
+}
+
 /// Adds the groups of proofs whose ranges end at the same key. They are sorted by their start.
 void GroupFamily(const Parts& family, std::vector<ProofGroup>* groups) {
   if (family.size() > 1 && IsAuditOfChanges(family.front())) {
-    groups->push_back({family, CheckSequence(family)});
+    groups->push_back(GroupAudit(family));
     return;
   }
   std::set<Cursor> announced;
@@ -128,9 +180,12 @@ void GroupFamily(const Parts& family, std::vector<ProofGroup>* groups) {
   groups->push_back(std::move(all));
 }
 
-Status CheckNewest(const ProofGroup& group) {
+Status CheckNewest(const Demands& demands, const ProofGroup& group) {
   for (const Proven* part : group.LastProof()) {
-    if (const Status status = CheckNotRecovered(*part); !status.ok() || part->retired != 0) {
+    // The remembered head sets `retired` without `is_older`. That must not fail an old audit.
+    const bool needs_current_keys = part->is_older || (demands.newest && !part->continued);
+    if (const Status status = CheckNotRecovered(*part);
+        !status.ok() || (part->retired != 0 && needs_current_keys)) {
       return status.ok() ? KeysRetired(part->retired) : status;
     }
     if (part->is_unconfirmed) {
@@ -138,12 +193,21 @@ Status CheckNewest(const ProofGroup& group) {
           "no majority of the known head's keys confirms its keys: it may be forged with retired "
           "keys; get a new proof with --after");
     }
+    if (part->is_older || part->is_untied) {
+      return Status::Integrity(
+          std::string(part->is_older
+                          ? "it is older than the known head, so it may lack later writes"
+                          : "it is not tied to the known head, so it may be of another history") +
+          "; get and verify a new proof with that head as --after instead of --head");
+    }
   }
   const Statement& first = *group.LastProof().front()->statement;
+  const std::string revision = std::to_string(first.question.revision);
   return group.IsOfThePast()
-             ? Status::Integrity("the proof is for revision " +
-                                 std::to_string(first.question.revision) +
-                                 ", and its head has revision " + std::to_string(first.revision))
+             ? Status::Integrity("the proof is for revision " + revision +
+                                 ", and its head has revision " + std::to_string(first.revision) +
+                                 "; if you ask about that past revision, pass --at " + revision +
+                                 " without --newest")
              : Status::Ok();
 }
 
@@ -160,12 +224,6 @@ bool IsAccepted(const Demands& demands, const RevisionGap& gap) {
   return std::ranges::any_of(demands.accepted_gaps, [&gap](const RevisionGap& accepted) {
     return accepted.first <= gap.first && gap.second <= accepted.second;
   });
-}
-
-std::string AdviceOn(const RevisionGap& gap) {
-  return "; pass all earlier proofs too, with the audit's first file as --after. Only if those "
-         "revisions were pruned before an audit, add --accept-gap " +
-         std::to_string(gap.first) + "-" + std::to_string(gap.second);
 }
 
 /// A statement does not show where the revisions resume, so this names the first change after the restore.
@@ -187,7 +245,9 @@ Status CheckAppendOnly(const Demands& demands, const ProofGroup& group) {
   const Revision first = StartOf(group.parts.front()).second.revision;
   if (first != 1 && !IsAccepted(demands, {1, first - 1})) {
     return Status::Integrity("the proof begins at revision " + std::to_string(first) +
-                             ", so it does not show earlier changes" + AdviceOn({1, first - 1}));
+                             ", so it does not show earlier changes; pass all earlier proofs too, "
+                             "with the audit's first file as --after. If there are none, see "
+                             "\"Gaps in an audit\" in the manual");
   }
   std::string findings;
   for (const StatedEvent* event : group.Rewrites()) {
@@ -211,6 +271,12 @@ Status CheckAppendOnly(const Demands& demands, const ProofGroup& group) {
 }
 
 }  // namespace
+
+Parts ProofGroup::All() const {
+  Parts all = parts;
+  all.insert(all.end(), repeats.begin(), repeats.end());
+  return all;
+}
 
 std::span<const Proven* const> ProofGroup::LastProof() const {
   std::size_t first = parts.size() - 1;
@@ -309,12 +375,18 @@ Status CheckDemands(const Demands& demands, const ProofGroup& group) {
   if (demands.append_only && !(HasRange(first) && first->statement->is_changes())) {
     return Status::Usage("--append-only needs a proof from `cairn history --proof`");
   }
-  if ((demands.newest || demands.prefix) && !HasRange(first)) {
-    return Status::Usage("--newest and --prefix apply only to a proof of entries or changes");
+  if ((demands.newest || demands.at || demands.prefix) && !HasRange(first)) {
+    return Status::Usage("--newest, --at and --prefix apply only to a proof of entries or changes");
   }
-  if (Status status = group.status.ok() && demands.newest ? CheckNewest(group) : group.status;
+  const bool newest =
+      demands.newest || (!demands.at && (demands.append_only || !demands.absent.empty()));
+  if (Status status = group.status.ok() && newest ? CheckNewest(demands, group) : group.status;
       !status.ok()) {
     return status;
+  }
+  if (demands.at && demands.at != LastRevision(group.parts.back())) {
+    return Status::Integrity("the proof is for revision " +
+                             std::to_string(LastRevision(group.parts.back())));
   }
   if (demands.prefix && !CoversPrefix(group, *demands.prefix)) {
     return Status::Integrity("the proof does not cover all keys that begin with " +
@@ -331,7 +403,9 @@ Status CheckDemands(const Demands& demands, const ProofGroup& group) {
   for (const RevisionGap& gap : group.Gaps()) {
     if (!IsAccepted(demands, gap)) {
       return Status::Integrity("no proof shows the revisions " + std::to_string(gap.first) +
-                               " to " + std::to_string(gap.second) + AdviceOn(gap));
+                               " to " + std::to_string(gap.second) +
+                               "; only if they were pruned before an audit, add --accept-gap " +
+                               std::to_string(gap.first) + "-" + std::to_string(gap.second));
     }
   }
   return demands.append_only ? CheckAppendOnly(demands, group) : Status::Ok();

@@ -20,7 +20,11 @@ using RevisionGap = std::pair<Revision, Revision>;
 struct ProofGroup {
   std::vector<const Proven*> parts;
   Status status = {};  ///< kIntegrity if a part is missing, repeated or of another revision.
+  /// Proofs from a repeated run of an audit job. `parts` show all their changes, so no demand judges them.
+  std::vector<const Proven*> repeats = {};
 
+  /// Returns the parts, followed by the repeats.
+  [[nodiscard]] std::vector<const Proven*> All() const;
   /// Returns the parts of the group's last proof.
   [[nodiscard]] std::span<const Proven* const> LastProof() const;
   /// Returns the revisions that an audit skips between two proofs, or after its kept file.
@@ -45,6 +49,7 @@ struct Demands {
   std::optional<std::string> prefix = {};
   std::vector<std::string> absent = {};
   bool append_only = false;
+  std::optional<Revision> at = {};  ///< Without it, `absent` and `append_only` imply `newest`.
   std::set<std::pair<Revision, std::string>> accepted_changes = {};  ///< Revisions and keys.
   std::vector<RevisionGap> accepted_gaps = {};
 };

@@ -244,7 +244,9 @@ class SeriesReader::Impl {
     return trusted_.cluster_key.empty() || origin_.empty() || origin_ == trusted_.cluster_key
                ? Status::Ok()
                : Misfit("is of another cluster: its key is " + origin_ + ", not " +
-                        trusted_.cluster_key + "; check the file and the key");
+                        trusted_.cluster_key +
+                        ", which you have given or this client remembers; check the file, or pass "
+                        "the key of the cluster that you mean as --cluster-key");
   }
 
   [[nodiscard]] Status CheckComplete() const {

@@ -169,6 +169,8 @@ class ClientSince04(OldClient):
         key = self.old("key").text.strip()
         files = [self.cluster.directory / f"{self.name}.{number}" for number in range(3)]
         for run in (self.old, self.new):
+            for file in files:
+                file.unlink(missing_ok=True)
             run("receipt", "--of", self.name, "-o", files[0])
             run("get", self.name, "--proof", files[1])
             run("head", "-o", files[2])
@@ -185,6 +187,7 @@ class ClientSince04(OldClient):
         self.new("del", key)
         trust = ("--cluster-key", self.old("key").text.strip())
         for run, kind in itertools.product((self.old, self.new), self.cluster.programs):
+            file.unlink(missing_ok=True)
             run("history", key, "--proof", file)
             proven = self.cluster.ok("prove", "verify", file, "--json", *trust, kind=kind).json
             assert [item["op"] for item in proven["changes"]["items"]] == ["put", "del"], proven

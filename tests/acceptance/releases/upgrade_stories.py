@@ -113,13 +113,15 @@ class Story:
         cluster = self.cluster
         new = [node for node, kind in cluster.kinds.items() if kind == "new"]
         words = (cluster.directory / "mixed.proof", "--node", str(new[0]), "--timeout", "30")
-        put = cluster.ok("put", "proven/mixed", "signed", "--receipt", *words, kind="new")
+        words[0].unlink(missing_ok=True)
+        put = cluster.cairn("put", "proven/mixed", "signed", "--receipt", *words, kind="new")
+        words[0].unlink()
         get = cluster.cairn("get", "proven/mixed", "--proof", *words, kind="new")
         if sum(kind in self.with_statements for kind in cluster.kinds.values()) == 1:
-            assert "does not show the request's outcome" in put.err, put
+            assert put.code == 8 and "does not show the request's outcome" in put.err, put
             assert get.code == 2 and "older release" in get.err, get
         else:
-            assert get.code == 0, get
+            assert (put.code, get.code) == (0, 0), (put, get)
             trust = ("--cluster-key", cluster.ok("key").text.strip())
             for kind in self.with_statements:
                 cluster.ok("prove", "verify", words[0], "--key", "proven/mixed", *trust, kind=kind)
@@ -132,6 +134,7 @@ class Story:
             self.restart(node_id, kind)
             self.say(f"node {node_id} runs the {kind} program and has caught up")
             self.ask_each_node()
+            (self.cluster.directory / "checked.proof").unlink(missing_ok=True)
             self.cluster.ok("put", "proven/by-old", "signed", "--node", str(node_id), "--receipt",
                             self.cluster.directory / "checked.proof", "--timeout", "30", kind="old")
             if len(set(self.cluster.kinds.values())) > 1:

@@ -23,6 +23,7 @@
 #include "api/transaction_format.h"
 #include "base/common/limits.h"
 #include "base/text/text.h"
+#include "core/chain/disclosure.h"
 #include "node/door/http/page.h"
 #include "node/door/http/parameters.h"
 #include "node/door/liveness.h"
@@ -333,8 +334,9 @@ void ServeHistory(Errand& errand) {
 }
 
 /// Asks for a proof, and sends it as a file of that name, which must be a literal.
+/// If `only_key` is not empty, a receipt discloses no other value.
 template <typename Call>
-void SendProof(Errand& errand, Call call, std::string_view name) {
+void SendProof(Errand& errand, Call call, std::string_view name, const std::string& only_key = "") {
   const Result<std::uint64_t> after = NumberIn(errand.request(), "after", 0);
   if (Refuses(errand, {after.status()})) {
     return;
@@ -342,7 +344,14 @@ void SendProof(Errand& errand, Call call, std::string_view name) {
   call.after = after.value();
   AskFor<api::ProofFile>(
       errand, std::move(call),
-      [&errand, name](api::ProofFile& proof) {
+      [&errand, name, only_key](api::ProofFile& proof) {
+        if (Result<chain::Proof> parsed = chain::ParseProof(only_key.empty() ? "" : proof.text);
+            parsed.ok()) {
+          chain::Proof receipt = std::move(parsed).value();
+          if (chain::HideOtherValues(only_key, &receipt)) {
+            proof.text = chain::FormatProof(receipt);
+          }
+        }
         Reply reply = TextReply(200, std::move(proof.text));
         reply.headers.emplace_back("Content-Disposition",
                                    "attachment; filename=\"" + std::string(name) + ".tlog-proof\"");
@@ -402,12 +411,13 @@ void ServeReceipt(Errand& errand) {
   const Result<std::uint64_t> revision = NumberIn(errand.request(), "revision", 0);
   const Result<std::uint64_t> hash_only = NumberIn(errand.request(), "hash_only", 0);
   const Result<std::uint64_t> no_outcome = NumberIn(errand.request(), "no_outcome", 0);
-  if (Refuses(errand,
-              {api::CheckKey(key), revision.status(), hash_only.status(), no_outcome.status()})) {
+  const Result<std::uint64_t> whole = NumberIn(errand.request(), "whole_request", 0);
+  if (Refuses(errand, {api::CheckKey(key), revision.status(), hash_only.status(),
+                       no_outcome.status(), whole.status()})) {
     return;
   }
   errand.Run(std::make_unique<ops::FindWrite>(key, revision.value()), Errand::kSmall,
-             [&errand, hides = hash_only.value() != 0,
+             [&errand, hides = hash_only.value() != 0, only_key = whole.value() == 0 ? key : "",
               with_outcome = no_outcome.value() == 0](ops::FindWrite& write) {
                if (Refuses(errand, {write.status()})) {
                  return;
@@ -415,7 +425,7 @@ void ServeReceipt(Errand& errand) {
                api::ReceiptCall call = write.found();
                call.hash_only = hides;
                call.with_outcome = with_outcome;
-               SendProof(errand, std::move(call), "receipt");
+               SendProof(errand, std::move(call), "receipt", only_key);
              });
 }
 
@@ -502,7 +512,10 @@ const std::vector<Route>& AllRoutes() {
       {"GET", "/block", ServeBlock},
       {"GET", "/keys", ServeKeys},
       {"GET", "/history", ServeHistory},
-      {"GET", "/receipt", ServeReceipt, {"key", "revision", "hash_only", "no_outcome", "after"}},
+      {"GET",
+       "/receipt",
+       ServeReceipt,
+       {"key", "revision", "hash_only", "no_outcome", "whole_request", "after"}},
       {"GET",
        "/proof",
        ServeProof,

@@ -149,6 +149,8 @@ TEST_F(ProveVerbTest, HeadsContinueEachOtherOrAreEvidenceOfAFork) {
   const Said said = Run({"head", "check", old, KeepHead(rewritten, 38, 30), "--out", evidence});
   EXPECT_EQ(said.code, 6);
   EXPECT_TRUE(Contains(said.err, "nodes 1, 4 and 5 signed both")) << said.err;
+  EXPECT_TRUE(Contains(Run({"head", "check", old, KeepHead(rewritten, 38, 30), "--out", old}).err,
+                       "replaces no file"));
   const Said judged = Run({"head", "evidence", evidence});
   EXPECT_EQ(judged.code, 0) << judged.err;
   const chain::Proof head = ReadProof(old).value();

@@ -39,12 +39,13 @@ class ReceiptTest : public ::testing::Test {
       outcomes_requested_ += std::get<api::ReceiptCall>(call).with_outcome ? 1 : 0;
       const std::string head = Stage().HeadOf(30, {1, 4, 5});
       return majority_ ? api::ReplyBody(api::ProofFile{FormatProof(
-                             ProveRequest(Stage().archive(), Stage().At(kWritten), 0, true, head)
+                             ProveRequest(Stage().archive(), Stage().At(proven_), 0, true, head)
                                  .value())})
                        : client::FakeCluster::NoMajority();
     });
   }
 
+  std::atomic<Slot> proven_ = kWritten;
   std::atomic<bool> majority_ = true;
   std::atomic<int> outcomes_requested_ = 0;
   client::FakeCluster fake_{3};
@@ -66,6 +67,18 @@ TEST_F(ReceiptTest, WhoHasTheClusterKeyNeedsNoClusterToCheckAReceipt) {
     EXPECT_EQ(proven.request.value, "value");
     EXPECT_EQ(proven.slot, kWritten);
     EXPECT_GT(proven.signed_at, 0U);
+  }
+}
+
+TEST_F(ReceiptTest, OtherValuesOfATransactionAreHiddenUnlessRequested) {
+  proven_ = chain::ProofStage::kTransaction;
+  for (const bool whole : {false, true}) {
+    std::string receipt;
+    ASSERT_TRUE(client_.Receipt("color", &receipt).ok());
+    const chain::Proof proof = chain::ParseProof(receipt).value();
+    EXPECT_TRUE(CheckProof(proof, Stage().trusted()).ok());
+    EXPECT_EQ(proof.request->record.find("green") != std::string::npos, whole);
+    client_.ShowWholeRequests(true);
   }
 }
 
@@ -149,6 +162,8 @@ TEST_F(ReceiptTest, DemandsAreCheckedAgainstAKnownHead) {
   EXPECT_TRUE(check({.newest = true, .prefix = "key", .absent = {"key 1"}}).ok());
   EXPECT_TRUE(check({.head = head}).ok());
   EXPECT_EQ(check({.head = head, .newest = true}).outcome, Outcome::kIntegrity);
+  EXPECT_TRUE(check({.at = 9}).ok());
+  EXPECT_EQ(check({.at = 8}).outcome, Outcome::kIntegrity);
   EXPECT_EQ(check({.head = ""}).outcome, Outcome::kIntegrity);
   EXPECT_EQ(check({.prefix = "k"}).outcome, Outcome::kIntegrity);
   EXPECT_EQ(check({.absent = {"key 0"}}).outcome, Outcome::kIntegrity);

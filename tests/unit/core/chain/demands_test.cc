@@ -88,8 +88,8 @@ TEST_F(DemandsTest, AppendOnlyLooksAtAllPartsFromTheFirstRevision) {
   EXPECT_NE(Verdicts({rest}, {.prefix = ""}), "+");
   EXPECT_EQ(Verdicts({Changes({2, 0}, {}, {})}, append),
             "the proof begins at revision 2, so it does not show earlier changes; pass all earlier "
-            "proofs too, with the audit's first file as --after. Only if those revisions were "
-            "pruned before an audit, add --accept-gap 1-1");
+            "proofs too, with the audit's first file as --after. If there are none, see "
+            "\"Gaps in an audit\" in the manual");
   EXPECT_EQ(Verdicts({last_}, append), "--append-only needs a proof from `cairn history --proof`");
 }
 
