@@ -154,12 +154,12 @@ enum class NoteCode : std::uint8_t {
   // Other conditions.
   kLostProofs = 10,
   kErasing = 11,  ///< Pruned values are being erased. The list of files changes with the progress.
-  kLeftovers = 12,    ///< Some files may keep pruned values.
-  kArchiveOnly = 13,  ///< The archive is all that kLeftovers lists.
-  kDivergence = 14,   ///< A node's state or history differs, and is not known to be repaired.
+  kLeftovers = 12,         ///< Some files may keep pruned values.
+  kArchiveOnly = 13,       ///< The archive is all that kLeftovers lists.
+  kDivergence = 14,        ///< A proof or a head has shown a difference that may still last.
   kNoClusterKey = 15,      ///< A joining node gets no vote, because of this voter's cluster file.
   kCheckpointFailed = 16,  ///< The node could not write the pending checkpoint.
-  kStatesDiffer = 17,
+  kStatesDiffer = 17,      ///< The comparison of states has found a difference that still lasts.
 };
 
 /// The value is the text of the note, except for the three codes about pruned values, where it lists files.

@@ -61,7 +61,9 @@ class StateComparison(ProcessTest):
         for node_id in (1, 2):
             cluster[node_id].says("THE STATES DIFFER.*no majority confirms either")
             self.assertEqual(self.fetch(node_id, "/readyz")[0], 503)
-        self.assertIn("THE STATES DIFFER", cluster.cairn("status").text)
+        status = cluster.cairn("status")
+        self.assertEqual(status.code, 6, status)
+        self.assertIn("THE STATES DIFFER", status.text)
         verified = cluster.cairn("verify", "--cluster", "--full")
         self.assertEqual(verified.code, 6, verified)
         self.assertIn("THE STATES DIFFER", verified.err)

@@ -16,14 +16,14 @@ constexpr Micros kComparisonPoll = 50'000;
 
 /// Returns kIntegrity if the node knows of a difference, or has noticed one since its status was `first`.
 Status CheckDifferences(const api::StatusReport& report, const api::ComparisonStatus& first) {
-  const std::string node = "node " + std::to_string(report.replica.node);
   if (const auto note = report.coded_notes.find(api::NoteCode::kStatesDiffer);
       note != report.coded_notes.end()) {
-    return Status::Integrity("THE STATES DIFFER, as " + node + " reports: " + note->second);
+    return Status::Integrity(note->second);
   }
   return report.comparison.is_disputed || report.comparison.differences > first.differences
-             ? Status::Integrity("THE STATES DIFFER, as " + node +
-                                 " reports: `cairn status` and the logs name the nodes")
+             ? Status::Integrity(
+                   "THE STATES DIFFER: node " + std::to_string(report.replica.node) +
+                   " has found a difference; `cairn status` and the logs name the nodes")
              : Status::Ok();
 }
 

@@ -221,9 +221,10 @@ void WarnOfDifference(const ReplicaStatus& a, const ReplicaStatus& b, Summary* s
 
 /// Fails the summary if the node has found that another node's state, history or chain differs.
 void CheckDivergence(const api::StatusReport& report, Summary* summary) {
-  if (const auto note = report.coded_notes.find(api::NoteCode::kDivergence);
-      note != report.coded_notes.end()) {
-    summary->problem = Status::Integrity(note->second);
+  for (const auto& [code, note] : report.coded_notes) {
+    if (code == api::NoteCode::kDivergence || code == api::NoteCode::kStatesDiffer) {
+      summary->problem = Status::Integrity(note);
+    }
   }
   if (const auto link = std::ranges::find(report.links, "forked", &api::LinkStatus::state);
       link != report.links.end()) {

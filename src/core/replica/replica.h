@@ -340,8 +340,8 @@ class Replica {
   ClientRequests requests_;
   StateTransfer transfer_;
   Heads heads_;
-  Statements statements_{core_, heads_};
   StateComparison comparison_{core_};
+  Statements statements_{core_, heads_, comparison_};
   Fencing fencing_;
   StuckLinks stuck_links_{core_};
   Handover handover_{core_, disks_, stuck_links_};

@@ -191,12 +191,12 @@ bool StateComparison::Compare(Subject subject, const OwnDigest& own) {
   for (const auto& [node, value] : values) {
     if (value == own.digest.value) {
       if (of_state && (!differences_.contains(node) || differences_.at(node).slot <= own.slot)) {
-        equal_at_[node] = own.slot;
+        equal_[node] = hashed_;
         differences_.erase(node);
       }
     } else if (has_majority(value) && core_.members().CountVoters() > 1) {
       is_outvoted_ = true;
-    } else if (!awaits_votes && (of_state || own.slot > equal_at_[node])) {
+    } else if (!awaits_votes && (of_state || own.slot > equal_[node].state.slot)) {
       const auto [entry, is_new] = differences_.try_emplace(node, Difference{.since = core_.now});
       entry->second.slot = std::max(entry->second.slot, own.slot);
       entry->second.is_outvoted |= is_confirmed;

@@ -50,6 +50,10 @@ class StateComparison {
 
   /// Whether this node must rebuild its state.
   [[nodiscard]] bool is_outvoted() const { return is_outvoted_; }
+  /// Whether a comparison that began after `time` has found the node's whole state equal to this node's.
+  [[nodiscard]] bool IsEqualSince(NodeId node, Micros time) const {
+    return node != core_.options.self && equal_.contains(node) && equal_.at(node).began > time;
+  }
   /// Returns the differences to report. One without a verdict first waits a moment for the other voters.
   [[nodiscard]] std::map<NodeId, Difference> Differences() const;
   [[nodiscard]] api::ComparisonStatus Report() const;
@@ -100,7 +104,7 @@ class StateComparison {
   unsigned attempts_ = 0;
   Micros retry_at_ = 0;
 
-  std::map<NodeId, Slot> equal_at_;  // The last slot at which each peer had the same whole state.
+  std::map<NodeId, Hashing> equal_;  // The last whole state that each peer had too.
   std::map<NodeId, Difference> differences_;
   std::uint64_t difference_count_ = 0;
   bool is_outvoted_ = false;

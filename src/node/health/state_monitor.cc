@@ -8,11 +8,6 @@
 #include "base/text/text.h"
 
 namespace cairn::node {
-namespace {
-
-constexpr std::string_view kStatesDifferNote = "THE STATES DIFFER: ";
-
-}  // namespace
 
 Status StateMonitor::Poll() {
   if (std::string text = DescribeDifferences(); text != logged_) {
@@ -20,7 +15,7 @@ Status StateMonitor::Poll() {
     if (logged_.empty()) {
       spdlog::info("no member's state differs from this node's any more");
     } else {
-      spdlog::error("{}{}", kStatesDifferNote, logged_);
+      spdlog::error("THE STATES DIFFER: {}", logged_);
     }
   }
   const std::optional<Result<std::uint64_t>> digest = hasher_ ? hasher_->Poll() : std::nullopt;
@@ -44,7 +39,7 @@ std::string StateMonitor::DescribeDifferences() const {
     (difference.is_outvoted ? outvoted : undecided).push_back(node);
   }
   if (!undecided.empty()) {
-    return "this node's state differs from that of " + text::NodesText(undecided) +
+    return "its state differs from that of " + text::NodesText(undecided) +
            ", and no majority confirms either: start all nodes. If all run, stop each in turn, and "
            "run `cairn verify` on its directory";
   }
@@ -58,7 +53,9 @@ void StateMonitor::Describe(api::StatusReport* report) const {
   report->comparison = comparison_->Report();
   report->comparison.hashed_bytes = hasher_ ? hasher_->bytes() : 0;
   if (const std::string text = DescribeDifferences(); !text.empty()) {
-    report->AddNote(api::NoteCode::kStatesDiffer, text, kStatesDifferNote);
+    report->AddNote(api::NoteCode::kStatesDiffer, "THE STATES DIFFER: node " +
+                                                      std::to_string(report->replica.node) +
+                                                      " reports that " + text);
   }
 }
 

@@ -342,6 +342,10 @@ void Statements::Tick() {
     const Collection& collection = each.second;
     return collection.is_taken && (core_.now >= collection.deadline || Awaited(collection).empty());
   });
+  for (auto& [node, mismatch] : mismatches_) {
+    mismatch.is_repaired |=
+        !disputes_.contains(node) && comparison_.IsEqualSince(node, mismatch.at);
+  }
   std::erase_if(mismatches_, [this](const auto& each) {
     return core_.now >= each.second.at + kMismatchShownFor;
   });

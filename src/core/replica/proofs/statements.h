@@ -23,6 +23,7 @@
 #include "core/replica/core.h"
 #include "core/replica/proofs/heads.h"
 #include "core/replica/proofs/statement_maker.h"
+#include "core/replica/state_comparison.h"
 
 namespace cairn::replica {
 
@@ -37,11 +38,13 @@ class Statements {
     Micros at = 0;
     /// If false, the answer differs only from this node's, and either of the two may be wrong.
     bool is_outvoted = false;
-    bool is_repaired = false;  ///< The node has since given the majority's answer.
+    bool is_repaired =
+        false;  ///< The node has since given the majority's answer, or had an equal state.
   };
 
-  /// Owns neither argument.
-  Statements(Core& core, const Heads& heads) : core_(core), heads_(heads) {}
+  /// Owns no argument.
+  Statements(Core& core, const Heads& heads, const StateComparison& comparison)
+      : core_(core), heads_(heads), comparison_(comparison) {}
 
   /// Starts to collect a statement under a head that this node has collected. Returns nothing if too many
   /// are open.
@@ -111,6 +114,7 @@ class Statements {
 
   Core& core_;
   const Heads& heads_;
+  const StateComparison& comparison_;
   std::list<Job> jobs_;
   bool can_progress_ = false;
   std::map<Id, Collection> collections_;
