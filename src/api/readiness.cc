@@ -17,9 +17,7 @@ std::vector<ReadinessCheck> CheckReadiness(const StatusReport& report) {
                         : "it has applied " + std::to_string(status.applied) + " of " +
                               std::to_string(status.goal) + " blocks"},
       {"writes", status.full ? "its disk is full: it takes no new blocks" : ""},
-      {"state", report.comparison.is_disputed
-                    ? "its state differs from another node's, and no majority confirms it"
-                    : ""},
+      {"state", report.comparison.is_disputed ? std::string(kDisputedState) : ""},
   };
 }
 

@@ -16,6 +16,10 @@ inline constexpr Slot kNewsBehind = 64;
 /// said of itself no longer counts.
 inline constexpr Micros kLoopHangs = 3 * kSecond;
 
+inline constexpr std::string_view kDisputedState =
+    "this node's state differs from another node's, and no majority confirms it: see `cairn "
+    "status`";
+
 struct ReadinessCheck {
   std::string_view name;
   std::string problem;  ///< A sentence; empty: the check is passed.

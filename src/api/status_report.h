@@ -134,7 +134,7 @@ struct ComparisonStatus {
   std::uint64_t age = 0;  ///< Seconds since the last confirmation, or else since the start.
   std::uint64_t differences = 0;   ///< How often it has found that a peer's state differs.
   std::uint64_t hashed_bytes = 0;  ///< The progress of a comparison that is under way.
-  bool is_disputed = false;        ///< A peer's state differs, and no majority confirms this one.
+  bool is_disputed = false;        ///< A voter's state differs, and no majority confirms this one.
 
   friend bool operator==(const ComparisonStatus&, const ComparisonStatus&) = default;
 };

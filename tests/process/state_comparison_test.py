@@ -11,7 +11,7 @@ from recovery.crash_load import CRASH_PROGRAM
 
 class StateComparison(ProcessTest):
     def setUp(self):
-        self.cluster = self.make_cluster(3, http=True).form()
+        self.cluster = self.make_cluster(3, http=True, etcd=True).form()
         self.cluster.put("color", "green")
         self.cluster.put("later", "so that each ledger knows the first block as decided")
         self.cluster.settle()
@@ -22,9 +22,9 @@ class StateComparison(ProcessTest):
         done = run_cairn("falsify", "--data", node.data, "--key", "color", program=CRASH_PROGRAM)
         self.assertEqual(done.code, 0, done)
 
-    def fetch(self, node_id, path):
+    def fetch(self, node_id, path, port=None):
         try:
-            url = f"http://127.0.0.1:{self.cluster.http_port(node_id)}{path}"
+            url = f"http://127.0.0.1:{port or self.cluster.http_port(node_id)}{path}"
             with urllib.request.urlopen(url, timeout=50) as reply:
                 return reply.status, reply.read().decode()
         except urllib.error.HTTPError as error:
@@ -61,6 +61,11 @@ class StateComparison(ProcessTest):
         for node_id in (1, 2):
             cluster[node_id].says("THE STATES DIFFER.*no majority confirms either")
             self.assertEqual(self.fetch(node_id, "/readyz")[0], 503)
+            for path in ("/health", "/readyz/data_corruption"):
+                self.assertEqual(self.fetch(node_id, path, cluster.etcd_port(node_id))[0], 503)
+        for words in (("get", "color"), ("put", "color", "blue"), ("export",)):
+            refused = cluster.cairn(*words, "--timeout", "1")
+            self.assertEqual(refused.code, 4, refused)
         status = cluster.cairn("status")
         self.assertEqual(status.code, 6, status)
         self.assertIn("THE STATES DIFFER", status.text)
@@ -72,6 +77,18 @@ class StateComparison(ProcessTest):
         cluster.start(3)
         self.assert_node_1_rebuilds()
         wait_until("node 2 is ready", lambda: self.fetch(2, "/readyz")[0] == 200)
+
+    def test_a_single_voter_does_not_outvote_its_learner(self):
+        cluster = self.cluster = self.make_cluster(1).form()
+        cluster.put("color", "green")
+        cluster.add(learner=True)
+        cluster.settle()
+        self.stop_and_falsify(1)
+        cluster.start(1)
+        for node_id in (1, 2):
+            cluster[node_id].says("THE STATES DIFFER.*no majority confirms either")
+        self.assertEqual(cluster.cairn("verify", "--cluster").code, 6)
+        self.assertEqual(list(cluster.directory.glob("*/quarantine/state*")), [])
 
     def test_verify_compares_the_states_now_and_the_metric_shows_the_age(self):
         def age():

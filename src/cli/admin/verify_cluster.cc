@@ -253,7 +253,8 @@ class Comparison {
     }
     const Result<std::vector<NodeId>> equal = VerifyStates(client_, reachable, table);
     for (NodeVerdict& node : verdict_.nodes) {
-      node.has_equal_state = equal.ok() && std::ranges::count(equal.value(), node.node) > 0;
+      node.has_equal_state =
+          equal.ok() && equal->size() > 1 && std::ranges::count(equal.value(), node.node) > 0;
     }
     return equal.status();
   }
@@ -334,9 +335,9 @@ std::string StatesLine(const ClusterVerdict& verdict) {
       equal.push_back(node.node);
     }
   }
-  return verdict.nodes.size() == 1 ? "a single node has no other state to compare"
-         : equal.empty()           ? "the states can be compared once all nodes run this release"
-                         : "a majority confirms the whole state of " + text::NodesText(equal);
+  return equal.empty()
+             ? "states are compared only if several nodes answer, and all run this release"
+             : "a majority confirms the whole state of " + text::NodesText(equal);
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "base/common/return_if_error.h"
 #include "base/system/progress.h"
@@ -13,6 +14,20 @@ namespace cairn::cli {
 namespace {
 
 constexpr Micros kComparisonPoll = 50'000;
+
+/// The progress of one node. A round may be under way before the request, and the next one may fail.
+struct HashProgress {
+  static constexpr int kMaxRounds = 4;
+
+  /// Returns whether the node has made progress.
+  bool Advance(std::uint64_t now) {
+    ended_rounds += now < bytes ? 1 : 0;
+    return std::exchange(bytes, now) != now && ended_rounds < kMaxRounds;
+  }
+
+  std::uint64_t bytes = 0;
+  int ended_rounds = 0;
+};
 
 /// Returns kIntegrity if the node knows of a difference, or has noticed one since its status was `first`.
 Status CheckDifferences(const api::StatusReport& report, const api::ComparisonStatus& first) {
@@ -35,7 +50,7 @@ Result<std::vector<NodeId>> VerifyStates(client::Client* client, const std::vect
   system::Progress progress(system::Progress::Terminal());
   std::map<NodeId, api::ComparisonStatus> requests;
   std::vector<NodeId> answering = nodes;
-  std::uint64_t most_bytes = 0;
+  std::map<NodeId, HashProgress> hashed;
   for (Micros deadline = environment.now() + client->timeout();;) {
     std::vector<NodeId> confirmed;
     std::vector<NodeId> awaited;
@@ -58,9 +73,10 @@ Result<std::vector<NodeId>> VerifyStates(client::Client* client, const std::vect
       } else if (report->replica.quorum && !report->replica.full) {
         awaited.push_back(node);  // The other nodes take no blocks, and may never reach the slot.
       }
-      if (status.hashed_bytes > most_bytes) {
-        most_bytes = status.hashed_bytes;
+      if (hashed[node].Advance(status.hashed_bytes)) {
         deadline = environment.now() + client->timeout();
+        progress.Show(
+            0, 0, [&] { return "comparing the states: " + text::SizeText(status.hashed_bytes); });
       }
     }
     const auto voters = static_cast<std::size_t>(
@@ -74,7 +90,6 @@ Result<std::vector<NodeId>> VerifyStates(client::Client* client, const std::vect
           (awaited.empty() ? "of a majority" : "of " + text::NodesText(awaited)) +
           " were not compared in time: check `cairn status`, or pass a longer --timeout");
     }
-    progress.Show(0, 0, [&] { return "comparing the states: " + text::SizeText(most_bytes); });
     environment.sleep(kComparisonPoll);
   }
 }

@@ -186,6 +186,7 @@ bool StateComparison::Compare(Subject subject, const OwnDigest& own) {
     });
   };
   const bool is_confirmed = has_majority(own.digest.value);
+  const bool can_outvote = core_.members().CountVoters() > 1;
   const bool awaits_votes =
       of_state && !is_confirmed && AnyPeerHas(&paxos::StateDigests::is_hashing);
   for (const auto& [node, value] : values) {
@@ -194,12 +195,12 @@ bool StateComparison::Compare(Subject subject, const OwnDigest& own) {
         equal_[node] = hashed_;
         differences_.erase(node);
       }
-    } else if (has_majority(value) && core_.members().CountVoters() > 1) {
+    } else if (has_majority(value) && can_outvote) {
       is_outvoted_ = true;
     } else if (!awaits_votes && (of_state || own.slot > equal_[node].state.slot)) {
       const auto [entry, is_new] = differences_.try_emplace(node, Difference{.since = core_.now});
       entry->second.slot = std::max(entry->second.slot, own.slot);
-      entry->second.is_outvoted |= is_confirmed;
+      entry->second.is_outvoted |= is_confirmed && can_outvote;
       difference_count_ += is_new ? 1 : 0;
     }
   }
@@ -213,7 +214,8 @@ void StateComparison::OnStateConfirmed() {
   confirmed_request_ = hashed_.request;
   confirmed_at_ = core_.now;
   for (auto& [node, difference] : differences_) {
-    difference.is_outvoted |= difference.slot <= hashed_.state.slot;
+    difference.is_outvoted |=
+        difference.slot <= hashed_.state.slot && core_.members().CountVoters() > 1;
   }
   if (differences_.empty()) {
     attempts_ = 0;
@@ -229,14 +231,18 @@ std::map<NodeId, StateComparison::Difference> StateComparison::Differences() con
   return reported;
 }
 
+bool StateComparison::IsDisputed() const {
+  return is_outvoted_ || std::ranges::any_of(Differences(), [this](const auto& each) {
+           return !each.second.is_outvoted && core_.members().HasVoter(each.first);
+         });
+}
+
 api::ComparisonStatus StateComparison::Report() const {
   return {.requested = requested_,
           .confirmed = confirmed_request_,
           .age = (core_.now - confirmed_at_) / kSecond,
           .differences = difference_count_,
-          .is_disputed = is_outvoted_ || std::ranges::any_of(Differences(), [](const auto& each) {
-                           return !each.second.is_outvoted;
-                         })};
+          .is_disputed = IsDisputed()};
 }
 
 }  // namespace cairn::replica

@@ -8,7 +8,8 @@
 // leader then names a slot, and each node hashes its whole state at that slot in the background. A node that
 // misses the slot, or finds no majority, asks again with exponential backoff.
 // C3: a node stops and rebuilds its state only if a majority of the voters, and at least two, have the same
-// other digest. Every other difference is only reported, until the two whole states are equal.
+// other digest. Every other difference is reported until the two whole states are equal. A node whose state
+// differs from a voter's serves no keys until a majority confirms it.
 
 #include <cstdint>
 #include <deque>
@@ -50,6 +51,8 @@ class StateComparison {
 
   /// Whether this node must rebuild its state.
   [[nodiscard]] bool is_outvoted() const { return is_outvoted_; }
+  /// Whether a voter's state differs from this node's, and no majority confirms this one.
+  [[nodiscard]] bool IsDisputed() const;
   /// Whether a comparison that began after `time` has found the node's whole state equal to this node's.
   [[nodiscard]] bool IsEqualSince(NodeId node, Micros time) const {
     return node != core_.options.self && equal_.contains(node) && equal_.at(node).began > time;

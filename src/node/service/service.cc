@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "api/operation.h"
+#include "api/readiness.h"
 #include "base/common/check.h"
 #include "base/common/limits.h"
 #include "base/system/clock.h"
@@ -34,6 +35,12 @@ bool ChangedNoKey(const Block& block, const kv::StateMachine& machine) {
   return before &&
          before == (block.slot() == machine.applied() ? machine.revision()
                                                       : revision_before(block.slot() + 1));
+}
+
+bool ReadsOrWritesKeys(const api::CallBody& call) {
+  return std::holds_alternative<api::Write>(call) || std::holds_alternative<api::Read>(call) ||
+         std::holds_alternative<api::StaleRead>(call) ||
+         std::holds_alternative<api::RangeCall>(call);
 }
 
 /// Hides what the caller may not see of blocks.
@@ -133,6 +140,11 @@ void Service::TakeCalls(int most, const std::function<bool()>& time_is_up) {
 void Service::Handle(engine::InboundCall&& call) {
   if (const Status allowed = access_.Admit(&call); !allowed.ok()) {
     door_->Reply(call.address, api::AnswerOf(allowed));
+    return;
+  }
+  if (replica_->comparison().IsDisputed() && ReadsOrWritesKeys(call.body)) {
+    door_->Reply(call.address,
+                 api::AnswerOf(Status::Unavailable(std::string(api::kDisputedState))));
     return;
   }
   calls_.Take(std::move(call));

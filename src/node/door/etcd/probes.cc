@@ -35,8 +35,8 @@ bool IsBelow(std::string_view path, std::string_view root) {
 std::vector<api::ReadinessCheck> EtcdChecks(const Bridge& bridge, const api::StatusReport* report) {
   const std::string silence = report == nullptr ? "the node does not answer" : "";
   const bool is_learner = report != nullptr && report->replica.role == "learner";
-  return {// A node that finds damage serves nothing of it, so there is no alarm to tell of.
-          {"data_corruption", silence},
+  const bool is_disputed = report != nullptr && report->comparison.is_disputed;
+  return {{"data_corruption", is_disputed ? std::string(api::kDisputedState) : silence},
           {kAliveCheck, HasStuckLoop(bridge) ? "the node's loop hangs" : ""},
           {"linearizable_read", report == nullptr ? silence : api::WhyNotReady(*report)},
           {"non_learner", is_learner ? "the node has no vote" : silence}};
@@ -147,7 +147,8 @@ void ServeProbe(Port* port, const net::http::ExchangePtr& exchange) {
             .status = HttpStatusOf(GrpcCode::kUnavailable),
             .body = text::Dump({{"health", "false"}, {"reason", "ALARM NOSPACE"}})};
       }
-      return HealthReply(report != nullptr && report->replica.quorum);
+      return HealthReply(report != nullptr && report->replica.quorum &&
+                         !report->comparison.is_disputed);
     });
   }
   const std::vector<api::ReadinessCheck> checks = AskedChecks(request, EtcdChecks(bridge, nullptr));

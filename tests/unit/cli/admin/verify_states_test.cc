@@ -72,10 +72,17 @@ TEST_F(VerifyStatesTest, OnlyAMinorityMayBeCutOff) {
 
 TEST_F(VerifyStatesTest, ALargeStateMayTakeLongerThanTheTimeout) {
   Play(3, [](std::uint64_t poll, api::StatusReport* report) {
-    report->comparison.hashed_bytes = poll;
+    report->comparison.hashed_bytes = poll % 1000;  // An earlier round is under way.
     report->comparison.confirmed = poll < 2000 ? 1 : 2;
   });
   EXPECT_EQ(Verify().value().size(), 3U);
+}
+
+TEST_F(VerifyStatesTest, RoundsThatNeverSucceedDoNotProlongTheWaitForEver) {
+  Play(3, [](std::uint64_t poll, api::StatusReport* report) {
+    report->comparison.hashed_bytes = poll % 100;
+  });
+  EXPECT_EQ(Verify().status().code(), Code::kUnavailable);
 }
 
 }  // namespace
