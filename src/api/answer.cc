@@ -30,7 +30,7 @@ std::string DescribeOutcome(Code code, std::optional<Op> op) {
              std::to_string(kMaxLeaseKeys) + " keys";
     case Code::kUnknownOutcome:
       return "the cluster no longer remembers this client's session: the request may or may not "
-             "have been applied; read the key to see";
+             "have been applied; repeat it only with a condition";
     case Code::kFull:
       return "the cluster has no capacity for this client's session: its table of sessions and "
              "open requests is full, and all were active within the last " +

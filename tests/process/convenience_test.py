@@ -112,7 +112,8 @@ class WrittenEntries(_InTheFolder):
         cluster.kill(2)
         cluster.start(2)
         cluster.settle()
-        self.assertRegex(self.cairn("status").text, "DIFFERENT CLIENTS: .*node 2; nodes 1 and 3")
+        self.assertRegex(self.cairn("status", code=6).text,
+                         "DIFFERENT CLIENTS: .*node 2; nodes 1 and 3")
         self.cairn("keys", "reload")
         self.assertNotIn("DIFFERENT CLIENTS", self.cairn("status").text)
         self.cairn("get", "color", "--key", "app.key", code=3)

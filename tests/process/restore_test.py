@@ -5,6 +5,7 @@ import http.client
 import json
 import shutil
 import subprocess
+import time
 
 from harness import small_disk
 from harness.case import ProcessTest
@@ -303,6 +304,7 @@ class RestoreEras(_RestoreCase):
         cluster.put("new", "1")
         self.assertIsNone(cluster.get("lost"))
         wait_until("status warns", lambda: "DIFFERENT ERAS" in cluster.cairn("status").text)
+        self.assertEqual(cluster.cairn("status").code, 6)
 
         cluster.kill(3)
         shutil.rmtree(cluster[3].data)
@@ -349,6 +351,15 @@ class RestoreInput(_RestoreCase):
         shutil.rmtree(self.out)
         self.restore(self.backup, later, "--at-revision", str(good["revision"]))
         self.assertEqual(cluster.get("k"), b"good")
+
+    def test_the_backup_of_an_idle_cluster_covers_the_time_until_it_was_made(self):
+        self.cluster.put("k", "last")
+        idle = int(time.time()) + 1
+        wait_until("that second begins", lambda: time.time() > idle)
+        later = self.cluster.directory / "later"
+        self.ok("backup", later)
+        self.restore(later, "--at-time", time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(idle)))
+        self.assertEqual(self.cluster.get("k"), b"last")
 
     def test_a_point_that_the_backup_lacks_and_a_directory_in_the_way_are_named(self):
         cluster = self.cluster

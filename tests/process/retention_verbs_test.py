@@ -73,7 +73,9 @@ class RetentionVerbs(ProcessTest):
         self.cairn("retain", "all")
         time.sleep(1.1)  # Block 1 must be older than the period.
         self.assertRegex(self.cairn("retain", "1s", code=2).err, "deletes .* older than 1 second:")
-        self.cairn("retain", "1s", stdin=b"yes\n", code=2)
+        refused = self.cairn("retain", "1s", stdin=b"yes\n", code=2)
+        self.assertIn("`cairn retain 1s --yes`", refused.err)
+        self.cairn("retain", "--yes", code=2)
         self.cairn("client", "1", stdin=b"retain 1s\n", code=2)
         self.assertEqual(self.cairn("retain").text, "retain all\n")
         self.cairn("retain", "1s", stdin=name)

@@ -77,7 +77,8 @@ void AddRetentionCommands(CLI::App* app, const std::shared_ptr<Context>& context
   retain->add_flag(
       "--drop-hashes", words->drop_hashes,
       "delete the hashes of pruned blocks too; their receipts can't be refreshed then");
-  retain->add_flag("--yes", words->yes, "do not ask before a period deletes existing blocks");
+  retain->add_flag("--yes", words->yes, "do not ask before a period deletes existing blocks")
+      ->needs("POLICY");
 
   CLI::App* prune = AddVerb(
       app, context, "prune", "Delete all blocks up to now, and keep the present keys; for admins",

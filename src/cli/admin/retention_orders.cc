@@ -60,7 +60,8 @@ Status ConfirmPeriod(client::Client* client, const RetentionPolicy& wanted, cons
       !HasOlderBlocks(client, wanted.seconds)) {
     return present.status();
   }
-  return CheckClusterName(*client, ask("that are older than " + PeriodText(wanted)), "retain");
+  return CheckClusterName(*client, ask("that are older than " + PeriodText(wanted)),
+                          PolicyText(wanted));
 }
 
 }  // namespace

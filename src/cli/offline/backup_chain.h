@@ -23,6 +23,9 @@ class BackupChain final : public OldChain {
 
   [[nodiscard]] const BlockPtr& genesis() const override { return genesis_; }
   [[nodiscard]] std::uintmax_t bytes() const override { return files_.bytes; }
+  [[nodiscard]] Micros signed_at() const override {
+    return summary().signed_blocks > summary().last->slot() ? summary().head.Time() * kSecond : 0;
+  }
   /// The errors of backup::SeriesReader. Requires: Open has succeeded.
   [[nodiscard]] Result<std::vector<BlockPtr>> Next() override;
   [[nodiscard]] Status CopyHeads(const std::string& directory, Slot tip) const override;

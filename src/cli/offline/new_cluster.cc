@@ -253,11 +253,12 @@ class ChainCopy {
           "incremental backups, or name an earlier point.",
           read_->slot(), reached));
     }
-    if (point.time.value_or(0) > read_->header.time) {
+    // The backup of an idle cluster covers the time until it was made.
+    if (const Micros end = std::max(read_->header.time, old_->signed_at()); point.time > end) {
       return Status::Usage(fmt::format(
           "the backup ends at {}, before that point. Add the later incremental backups, or omit "
           "--at-time to restore all of it.",
-          text::TimeText(read_->header.time)));
+          text::TimeText(end)));
     }
     if (point.revision && *point.revision != reached) {
       const std::string earlier =

@@ -32,6 +32,8 @@ class OldChain {
   [[nodiscard]] virtual std::uintmax_t bytes() const = 0;
   /// How many of the blocks up to `tip` are not known as decided.
   [[nodiscard]] virtual Slot DoubtedUpTo(Slot /*tip*/) const { return 0; }
+  /// The time at which a majority has signed its last block, or 0. Requires: the chain has ended.
+  [[nodiscard]] virtual Micros signed_at() const { return 0; }
 
   /// Call it once, before Next. If the chain has a base, it writes that into checkpoints/ of the directory.
   [[nodiscard]] virtual Result<Base> Open(const std::string& directory,

@@ -289,6 +289,7 @@ void CompareEras(const std::vector<client::NodeReport>& reports, Summary* summar
       words +
       "they refuse each other. Stop those that run on directories from before the last `cairn "
       "restore` or `cairn recover`.");
+  summary->problem = Status::Integrity(summary->warnings.back());
 }
 
 void CompareClients(const std::vector<client::NodeReport>& reports, Summary* summary) {
@@ -311,6 +312,7 @@ void CompareClients(const std::vector<client::NodeReport>& reports, Summary* sum
   }
   summary->warnings.push_back(
       words + "Copy the same cluster file to every node, and run `cairn keys reload`.");
+  summary->problem = Status::Integrity(summary->warnings.back());
 }
 
 void CompareVersions(const std::vector<client::NodeReport>& reports, Summary* summary) {
