@@ -153,6 +153,7 @@ class FirstScreen(_CloneTest):
         for path in re.findall(r"`(data/\S+)`", SCREEN):
             self.assertTrue((self.clone / path.replace("nodeN", "node3")).exists(), path)
         self.shell("scripts/demo.sh")
+        self.shell(re.search(r"run `(rm \S+)` before you repeat", SCREEN)[1])
         self.type_examples()
 
     def test_the_named_source_files_exist(self):

@@ -267,6 +267,11 @@ api::CodedNotes TakeCodedNotes(std::string_view bytes, FieldCheck& check) {
   return notes;
 }
 
+api::ComparisonStatus TakeComparison(const wire::ComparisonStatus& from) {
+  return {from.requested(),   from.confirmed(),    from.age(),
+          from.differences(), from.hashed_bytes(), from.is_disputed()};
+}
+
 api::StatusReport Take(wire::StatusReport* from, FieldCheck& check) {
   api::StatusReport report;
   api::ReplicaStatus& replica = report.replica;
@@ -309,10 +314,7 @@ api::StatusReport Take(wire::StatusReport* from, FieldCheck& check) {
   replica.lost_parts = from->lost_parts();
   TakePruning(from, check, &report);
   TakeMembers(from, check, &report);
-  const wire::ComparisonStatus& comparison = from->comparison();
-  report.comparison = {comparison.requested(),    comparison.confirmed(),
-                       comparison.age(),          comparison.differences(),
-                       comparison.hashed_bytes(), comparison.is_disputed()};
+  report.comparison = TakeComparison(from->comparison());
   replica.version = std::max(from->version(), kFirstVersion);
   replica.speaks = std::max(from->speaks(), kFirstVersion);
   replica.all_speak = from->all_speak();

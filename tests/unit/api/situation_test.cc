@@ -9,7 +9,11 @@ namespace {
 
 using Kind = Situation::Kind;
 
-Situation Of(Kind kind) { return {kind, 1, 3, 5, 2, {4, 5}, {2}, {}}; }
+Situation Of(Kind kind) {
+  Situation situation{kind, 1, 3, 5, 2, {4, 5}, {2}, {}};
+  situation.stuck = {.node = 1, .senders = {3}};
+  return situation;
+}
 
 TEST(SituationTest, EverySituationIsASentenceOfItsOwn) {
   std::vector<std::string> sentences;

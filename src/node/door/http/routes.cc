@@ -106,13 +106,14 @@ void RefuseReply(Errand& errand, const ops::Call& call) {
 /// Runs one call, and passes its reply on if that has the expected type. Otherwise it refuses the request.
 template <typename Expected, typename Then>
 void AskFor(Errand& errand, api::CallBody body, Then then, Errand::Size size = Errand::kSmall) {
-  errand.Run(std::make_unique<ops::Call>(std::move(body)), size, [&errand, then](ops::Call& call) {
-    if (auto* const reply = std::get_if<Expected>(&call.reply())) {
-      then(*reply);
-    } else {
-      RefuseReply(errand, call);
-    }
-  });
+  errand.Run(std::make_unique<ops::Call>(std::move(body)), size,
+             [&errand, then = std::move(then)](ops::Call& call) {
+               if (auto* const reply = std::get_if<Expected>(&call.reply())) {
+                 then(*reply);
+               } else {
+                 RefuseReply(errand, call);
+               }
+             });
 }
 
 using Kind = api::FaultCall::Kind;
