@@ -251,6 +251,8 @@ class Cluster:
     """Nodes 1..size with their cluster file; others may come and go. `close` ends all that runs and
     deletes all."""
 
+    client_wrap = ()  # A prefix for commands, as `wrap_of` gives one for nodes.
+
     def __init__(self, size=5, name="cairn-test", allow_faults=True, http=False, etcd=False,
                  prefix="cairn-test-", host="127.0.0.1", insecure=False):
         self.host = host
@@ -260,7 +262,6 @@ class Cluster:
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix=prefix))
         self.keep = False  # the directory, when all is over: evidence
         self.wrap_of = lambda node: ()  # for Node.start
-        self.client_wrap = ()  # the same for commands
         self.server_words = ()  # further options of `cairn server`
         self.config = self.directory / "cluster.toml"
         self.nodes = {node_id: Node(self, node_id) for node_id in range(1, size + 1)}
