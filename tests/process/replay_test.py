@@ -58,7 +58,9 @@ class Replay(ProcessTest):
         cluster.start(leader)
         wait_until("the recorder has found the node again",
                    lambda: f"node {leader} answers" in self.log.read_text("utf-8"))
-        cluster.settle()
+        # The node can fetch all blocks from a follower before the new leader's ballot reaches it.
+        wait_until("all nodes have promised and accepted one ballot", lambda: len(
+            {node[field] for node in cluster.settle() for field in ("promised", "accepted")}) == 1)
         return leader, disk
 
     def check_crash(self, when, delay=0):
