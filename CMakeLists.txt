@@ -100,6 +100,7 @@ endfunction()
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/proto)
 cairn_messages(proto proto)
 cairn_messages(etcd_proto proto/etcd)
+cairn_messages(crashtest_proto proto/crashtest)
 
 # The libraries, from the bottom up. scripts/tidy.py checks the order of the folders within them.
 cairn_library(base FOLDERS src/base src/api src/core/chain
@@ -140,7 +141,8 @@ configure_file(src/verifiers/verify.html.in verify.html @ONLY)
 cairn_library(client FOLDERS src/client USES cairn_wire cairn_config)
 cairn_library(load FOLDERS src/cli/load USES cairn_client)
 cairn_library(node FOLDERS src/node EXCEPT src/node/door src/node/start
-              USES cairn_engine cairn_door cairn_storage cairn_config spdlog::spdlog fmt::fmt)
+              USES cairn_engine cairn_door cairn_storage cairn_config cairn_crashtest_proto
+                   spdlog::spdlog fmt::fmt)
 cairn_library(server FOLDERS src/node/start src/cli/terminal src/cli/render src/cli/server
               USES cairn_node cairn_client PkgConfig::EDIT COLD)
 cairn_library(offline FOLDERS src/cli/offline

@@ -80,7 +80,7 @@ struct FaultCall {
   std::uint32_t ms = 0;  ///< kDelay and kSlowDisk; 0 ends them.
   /// A crash waits for the commit that holds this write of a client, counted from 1. 0: the next commit.
   std::uint32_t write = 0;
-  std::string interception = {};  ///< kIntercept: encoded as in api/interception.h.
+  std::string interception = {};  ///< kIntercept: see proto/crashtest/crashtest.proto.
 };
 
 /// The cluster file has changed: the node reads its keys and clients again. The reply is FaultDone.
@@ -187,7 +187,7 @@ using AccessRules = std::map<std::string, Hash>;
 struct FaultDone {
   std::string words;
   AccessRules access = {};  ///< Set after a ReloadCall, except by releases up to 0.4.0.
-  std::string calls = {};   ///< Set after kIntercept: encoded as in api/interception.h.
+  std::string calls = {};   ///< Set after kIntercept: a crashtest::InterceptedCalls.
 };
 
 /// A file that proves something without a node.

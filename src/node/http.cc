@@ -2,6 +2,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <utility>
@@ -16,7 +17,7 @@
 #include "node/door/doors.h"
 #include "node/door/etcd/etcd_door.h"
 #include "node/door/http/http_door.h"
-#include "node/faults/client_faults.h"
+#include "node/faults/interceptor.h"
 
 namespace cairn::node {
 namespace {
@@ -138,14 +139,23 @@ std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
     doors.push_back(std::make_unique<door::HttpDoor>(facts, warn));
   }
   if (address.etcd_port != 0) {
-    const door::EtcdDoor::Place place{listen, address.etcd_port, cluster.has_keys(),
-                                      tls,    limits.etcd,       checks_users};
-    doors.push_back(std::make_unique<door::EtcdDoor>(
-        EtcdFactsOf(cluster, self, directory, metrics, of_etcd), place, warn));
+    door::etcd::Facts facts = EtcdFactsOf(cluster, self, directory, metrics, of_etcd);
+    facts.more_ports = surroundings.crash_test_ports.value_or(std::vector<std::uint16_t>());
+    const auto open = [&](std::uint16_t port) {
+      const door::EtcdDoor::Place place{listen, port,        cluster.has_keys(),
+                                        tls,    limits.etcd, checks_users};
+      doors.push_back(std::make_unique<door::EtcdDoor>(facts, place, warn));
+    };
+    open(address.etcd_port);
+    std::ranges::for_each(facts.more_ports, open);
+  }
+  if (cluster.allow_faults && surroundings.crash_test_ports) {
+    return std::make_unique<Interceptor>(
+        std::move(doors), memory.machine.get(),
+        [ledger = memory.ledger.get()](Slot slot) { return ledger->Read(slot); });
   }
   if (cluster.allow_faults) {
-    return std::make_unique<ClientFaults>(std::move(doors), memory.machine.get(),
-                                          surroundings.is_crash_test);
+    return std::make_unique<ClientFaults>(std::move(doors));
   }
   return doors.size() == 1 ? std::move(doors.front())
                            : std::make_unique<door::Doors>(std::move(doors));

@@ -27,7 +27,8 @@ struct Surroundings {
   std::function<void(const api::ReplicaStatus&)> changed = [](const api::ReplicaStatus&) {};
   std::uint16_t dev_port = 0;   ///< Where `cairn dev` serves the page; 0: it does not run.
   std::string dev_listen = {};  ///< Where `cairn dev --listen` opens the HTTP and etcd ports.
-  bool is_crash_test = false;   ///< `cairn crashtest` has started the node.
+  /// Set if `cairn crashtest` has started the node: its etcd ports besides that of the cluster file.
+  std::optional<std::vector<std::uint16_t>> crash_test_ports = std::nullopt;
   ClusterVersion forms = kNewestVersion;  ///< The greatest cluster version of a new cluster.
   std::uint64_t checkpoint_bytes =
       0;                     ///< The least bytes of blocks between checkpoints; 0: the default.

@@ -5,7 +5,6 @@
 #include <deque>
 #include <future>
 
-#include "api/interception.h"
 #include "api/transaction_format.h"
 #include "base/common/check.h"
 #include "base/keys/key.h"
@@ -63,20 +62,6 @@ void Calls(std::string_view bytes) {
 std::vector<std::string> CallSamples(std::uint64_t seed) {
   RandomMessages random(seed);
   return {net::testing::CallFrame(HeaderFor(random), 1, random.EveryCall()).value()};
-}
-
-void Interceptions(std::string_view bytes) {
-  api::Interception plan;
-  if (api::DecodeFields(bytes, &plan)) {
-    CAIRN_CHECK(api::IdentityOf(plan.identity).size() <= plan.identity.size(), "names only shrink");
-  }
-  api::InterceptedCalls calls;
-  (void)api::DecodeFields(bytes, &calls);
-}
-std::vector<std::string> InterceptionSamples(std::uint64_t seed) {
-  const std::string name = "put \"lock/" + std::to_string(seed) + "\"";
-  return {api::EncodeFields(api::Interception{.number = 2, .identity = name}),
-          api::EncodeFields(api::InterceptedCalls{.records = {{.id = seed, .name = name}}})};
 }
 
 void Replies(std::string_view bytes) {
@@ -565,10 +550,9 @@ std::vector<std::string> HttpSamples(std::uint64_t seed) {
       "2;c=d\r\n{}\r\n0\r\nE: f\r\n\r\nHEAD / HTTP/1.0\r\n\r\n"};
 }
 
-constexpr std::array<Target, 24> kTargets = {{
+constexpr std::array<Target, 23> kTargets = {{
     {"calls", Calls, CallSamples},
     {"replies", Replies, ReplySamples},
-    {"interceptions", Interceptions, InterceptionSamples},
     {"peer-messages", PeerMessages, PeerSamples},
     {"zmtp", Zmtp, ZmtpSamples},
     {"curve", Curve, CurveSamples},

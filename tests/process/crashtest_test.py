@@ -9,16 +9,14 @@ import shutil
 import signal
 import socket
 import subprocess
-import tempfile
 from xml.etree import ElementTree
 
 from harness.case import ProcessTest
-from harness.cluster import (COMMAND_TIMEOUT, PATIENCE, PROGRAM, clean_environment, run_cairn,
-                             wait_until)
-from harness.crash_corpus import CORPUS
+from harness.cluster import PATIENCE, run_cairn, wait_until
+from harness.crashtest_case import CrashtestCase
 from harness.etcd_port import EtcdPort, b64
 from harness.ports import Ports
-from harness.tools import processes_in, python_with, require
+from harness.tools import python_with, require
 
 GUIDE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "use" / "recovery-tests.md"
 # A shell function that returns once the node has that many waiting watches.
@@ -28,62 +26,31 @@ AWAIT_WATCHES = """await_watches() {
 """
 
 
-class _CrashtestCase(ProcessTest):
-    maxDiff = None
-
-    def setUp(self):
-        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.environment = clean_environment(
-            TMPDIR=self.folder, XDG_STATE_HOME=self.folder / "state",
-            CAIRN_CONFIG=self.folder / "other.toml",
-            CAIRN_TIMEOUT=COMMAND_TIMEOUT, ETCDCTL_COMMAND_TIMEOUT="60s", no_proxy="127.0.0.1",
-            PYTHONDONTWRITEBYTECODE=1)
-        self.environment["PATH"] = f"{pathlib.Path(PROGRAM).parent}:{self.environment['PATH']}"
-
-    def crashtest(self, code, *words):
-        done = run_cairn("crashtest", *words, environment=self.environment, cwd=self.folder,
-                         patience=5 * PATIENCE)
-        self.assertEqual(done.code, code, done)
-        self.assertEqual(self.processes(), [])
-        return done
-
-    def start(self, script, *options):
-        process = self.enterContext(subprocess.Popen(
-            ["env", "--default-signal", PROGRAM, "crashtest", *options, "--", "sh", "-c", script],
-            env=self.environment, cwd=self.folder, text=True,
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
-        self.addCleanup(process.terminate)
-        return process
-
-    def processes(self):
-        return processes_in(self.folder)
-
-    def seen(self):
-        """Returns the lines that the runs have appended to the file `seen`."""
-        return (self.folder / "seen").read_text().splitlines()
-
-    def kept(self):
-        return list(self.folder.glob("cairn-crashtest-*"))
+def without_times(text):
+    """Also drops the client's own messages, which differ between its releases."""
+    text = re.sub(r", after [\d.]+ s|(?m:^    \| (?!visits).*\n)", "", text)
+    return re.sub(r" *[\d.]+ s\b", " T", text)
 
 
-class CrashtestGuide(_CrashtestCase):
+class CrashtestGuide(CrashtestCase):
     def setUp(self):
         super().setUp()
         require("etcdctl")
         blocks = re.findall(r"(?s)```\w+\n(.*?)```", GUIDE.read_text("utf-8"))
-        self.buggy, session, self.fixed, self.suite, self.job = blocks[:5]
+        self.buggy, session, self.fixed, _, self.suite, _, self.job = blocks[:7]
         command, self.shown = session.split("\n", 1)
         self.words = shlex.split(command.removeprefix("$ cairn crashtest"))
 
     def test_the_repeated_increment_is_found_and_can_be_reproduced(self):
         (self.folder / "visit.sh").write_text(self.buggy)
-        process = self.start("exec sh visit.sh")
+        process = self.start("exec sh visit.sh", "--jobs", "6")
         printed = process.communicate(timeout=5 * PATIENCE)[0]
         [root] = self.kept()
         printed = printed.replace("sh -c 'exec sh visit.sh'", "sh visit.sh")
-        self.assertEqual(re.sub(r"about \d+", "about 1", printed),
-                         re.sub(r"/tmp/[\w-]+", str(root), self.shown))
-        self.assertEqual([run.name for run in root.iterdir()], ["1-after"])
+        printed = without_times(printed)
+        head, tail = without_times(re.sub(r"/tmp/[\w-]+", str(root), self.shown)).split("…\n")
+        self.assertEqual((printed[:len(head)], printed[-len(tail):]), (head, tail))
+        self.assertEqual(sorted(run.name for run in root.iterdir()), ["1-after", "1-timeout"])
         self.assertIn("client write 2: put", (root / "1-after" / "node.log").read_text())
         repeat = shlex.split(re.search("repeat it with: cairn crashtest (.*)", self.shown)[1])
         [point] = self.crashtest(3, "--json", *repeat).json["points"]
@@ -94,8 +61,8 @@ class CrashtestGuide(_CrashtestCase):
 
     def test_the_fixed_script_passes_all_faults(self):
         (self.folder / "visit.sh").write_text(self.fixed)
-        done = self.crashtest(0, "--faults", "all,kill", "--jobs", "3", *self.words)
-        self.assertTrue(done.text.endswith("5 of 5 crash points passed\n"), done.text)
+        done = self.crashtest(0, "--faults", "all,kill", "--jobs", "7", *self.words)
+        self.assertIn("7 of 7 crash points passed\n", done.text)
         self.assertEqual(self.kept(), [])
 
     def test_the_ci_job_injects_faults_only_between_the_marks(self):
@@ -103,35 +70,26 @@ class CrashtestGuide(_CrashtestCase):
         words = re.search("cairn crashtest (.*)", self.job)[1].replace(
             "pytest", f"{python_with('pytest')} -m pytest -p no:cacheprovider")
         self.crashtest(0, *words.split())
-        cases = ElementTree.parse(self.folder / "crashtest.xml").getroot()
-        self.assertEqual([(case.get("name"), len(case)) for case in cases],
-                         [('2:before put "orders/17"', 0), ('2:after put "orders/17"', 0)])
+        cases = ElementTree.parse(self.folder / "crashtest.xml").iter("testcase")
+        self.assertEqual([(case.get("name"), [child.tag for child in case]) for case in cases],
+                         [(f'1:{fault} put "orders/17" after mark 1', [])
+                          for fault in ("before", "after", "timeout", "outage")] +
+                         [(f"fault {fault}", ["skipped"])
+                          for fault in ("kill", "late", "overtake", "freeze")])
 
 
-class CrashtestCorpus(_CrashtestCase):
-    """tests/acceptance/crashtest.py runs all applications through all faults."""
-
-    def test_each_fault_finds_its_bug_and_passes_the_correct_twin(self):
-        for application in (each for each in CORPUS if each.point):
-            with self.subTest(application.file):
-                require(application.tool)
-                self.environment["ETCDCTL_COMMAND_TIMEOUT"] = "5s"  # An outage must outlast it.
-                for mode, code, result in (("buggy", 3, "failed"), ("correct", 0, "passed")):
-                    words = application.words(mode, *application.point)
-                    [point] = self.crashtest(code, "--json", *words).json["points"]
-                    self.assertEqual((point["crash"], point["result"]), (application.fault, result))
-
-
-class CrashtestFaults(_CrashtestCase):
-    def test_a_stale_read_at_the_etcd_port_has_the_old_revision(self):
+class CrashtestFaults(CrashtestCase):
+    def test_a_stale_read_sees_the_revision_before_the_last_change_of_its_own_keys(self):
         require("etcdctl")
         report = self.crashtest(0, "--json", "--faults", "stale,lease", "--", "sh", "-ec", """
             look() { etcdctl get k -w fields "$@" | grep -E '"(Revision|Value)"' | xargs; }
             look --consistency=s; etcdctl put k old; etcdctl put k new; look; look --rev 2
+            etcdctl put other 1; etcdctl get never --consistency=s
             look --consistency=s >>seen""").json
-        self.assertEqual(self.seen(), ["Revision : 3 Value : new", "Revision : 2 Value : old"])
+        self.assertEqual(self.seen(),
+                         2 * ["Revision : 4 Value : new"] + ["Revision : 2 Value : old"])
         self.assertEqual(([point["read"] for point in report["points"]], report["not_applicable"]),
-                         ([4], ["lease"]))
+                         ([5], ["lease"]))
 
     def test_a_transaction_of_serializable_gets_can_be_stale(self):
         require("curl")
@@ -142,24 +100,26 @@ class CrashtestFaults(_CrashtestCase):
         responses = [json.loads(line) for line in self.seen() if line]
         self.assertEqual(
             [(each["header"]["revision"], each["responses"][0]["response_range"]["kvs"][0]["value"])
-             for each in responses], [("3", b64("new")), ("2", b64("old"))])
+             for each in responses], 2 * [("3", b64("new"))] + [("2", b64("old"))])
 
     def test_only_the_check_judges_an_outage(self):
         require("curl")
-        command = ("--faults", "outage", "--", "sh", "-c", 'curl -f "$CAIRN_HTTP_URL/keys"')
+        command = ("--point", "1:outage", "--outage", "1h", "--", "sh", "-c",
+                   'curl -f "$CAIRN_HTTP_URL/keys"')
         self.assertIn("the command must recover", self.crashtest(3, *command).text)
         self.assertIn("ok (exit 22; the check passed)",
                       self.crashtest(0, "--check", "cairn put k v", *command).text)
         self.crashtest(3, "--point", "1:before", "--check", "true", "--", "sh", "-c",
                        'curl -f "$CAIRN_HTTP_URL/put?key=k" -d v')
 
-    def test_a_killed_command_loses_its_children_and_leases_but_not_those_of_the_setup(self):
-        self.crashtest(0, "--point", "3:kill", "--setup", "cairn put a 1 --ttl 1h", "--",
-                       "sh", "-c", """trap 'echo terminated >>seen' TERM
-                       if mkdir once; then setsid --fork sleep 600; cairn put b 1 --ttl 1h
-                         cairn put c 1; echo replied >>seen; fi
-                       cairn get '' --prefix --keys-only >>seen""")
-        self.assertEqual(self.seen(), ['"a"', '"c"'])
+    def test_a_killed_command_loses_its_children_and_its_leases_at_once_or_later(self):
+        self.crashtest(0, "--point", "3:kill", "--setup", "cairn put a 1 --ttl 1h", "--check",
+                       "cairn get b || echo gone >>seen", "--settle", "1h", "--", "sh", "-c", """
+                       trap 'echo terminated >>seen' TERM
+                       if mkdir "$CAIRN_RUN_DIR/once"; then setsid --fork sleep 600
+                         cairn put b 1 --ttl 1h; cairn put c 1; echo replied >>seen; fi
+                       cairn get '' --prefix --keys-only | xargs >>seen""")
+        self.assertEqual(self.seen(), ["a c", "gone", "a b c", "gone"])
 
     def test_a_held_write_outlasts_the_ports_timeout_and_finds_its_lease_gone(self):
         require("etcdctl")
@@ -169,17 +129,37 @@ class CrashtestFaults(_CrashtestCase):
             etcdctl --command-timeout 60s put k v --lease $lease 2>&1 | tail -n 1 >>seen""")
         self.assertEqual(self.seen(), ["Error: etcdserver: requested lease not found"])
 
-    def test_a_lease_that_outlasts_the_timeout_is_skipped_and_that_is_no_pass(self):
-        done = self.crashtest(3, "--faults", "lease", "--", "cairn", "put", "k", "v", "--ttl", "1h")
-        self.assertIn("skipped (the lease's TTL of 3600 s exceeds --timeout)", done.text)
-        self.assertIn("0 of 1 crash points passed; 1 skipped", done.err)
+    def test_a_long_lease_is_revoked_and_the_report_says_so(self):
+        done = self.crashtest(3, "--faults", "lease", "--settle", "0", "--check", "cairn get k",
+                              "--", "cairn", "put", "k", "v", "--ttl", "1h")
+        self.assertRegex(done.text, "(?s)held until the test revokes a lease of 3600 s ... FAILED.*"
+                                    "-- the test revokes lease .*-- lease .* ends")
 
-    def test_a_lease_that_did_not_expire_is_no_pass(self):
-        done = self.crashtest(3, "--point", "2:lease", "--", "sh", "-c", """
-            lease=$(cairn lease grant 50s); cairn put k v &
-            until grep -q "client write 2" "$CAIRN_RUN_DIR/../node.log"; do sleep 0.05; done
-            cairn lease revoke "${lease%% *}"; wait""")
-        self.assertIn("skipped (the command went on before a lease expired", done.text)
+    def test_a_lease_is_lost_at_its_first_keep_alive_even_if_the_command_ends_sooner(self):
+        require("etcdctl")
+        done = self.crashtest(3, "--point", "1:lease", "--call", "keep-alive", "--", "sh", "-c", """
+            lease=$(etcdctl lease grant 15 | cut -d' ' -f2); etcdctl lease keep-alive --once $lease &
+            mkdir once || { wait $!; exit; }
+            until grep -q "client keep-alive 1" "$CAIRN_RUN_DIR/../node.log"; do sleep 0.05; done""")
+        self.assertIn("keep-alive 1: held until the test revokes a lease of 15 s", done.text)
+
+    def test_the_check_alone_judges_a_run_in_which_a_lease_has_expired(self):
+        script = """cairn put k v --ttl 1s
+                    until ! cairn get k; do sleep 0.1; done; exit 1"""
+        done = self.crashtest(0, "--point", "2:before", "--check", "true", "--", "sh", "-c", script)
+        self.assertIn("ok (exit 1; the check passed)", done.text)
+
+    def test_a_late_write_lands_before_the_next_and_an_overtaken_one_before_the_check(self):
+        require("etcdctl")
+        for fault in ("late", "overtake"):
+            self.crashtest(0, "--endpoints", "3", "--point", f"1:{fault}", "--settle", "1h",
+                           "--check", "cairn get k >>seen", "--", "sh", "-c", """
+                unset ETCDCTL_COMMAND_TIMEOUT
+                etcdctl --command-timeout 60s put k 1 2>&1 | tail -n 1 >>seen
+                cairn get k || echo absent >>seen
+                etcdctl put k 2 --prev-kv | xargs >>seen""")
+        timed_out = ["Error: etcdserver: request timed out", "absent"]
+        self.assertEqual(self.seen(), [*timed_out, "OK k 1", "2", *timed_out, "OK", "1"])
 
     def test_the_history_is_compacted_although_the_marks_end_at_once(self):
         require("etcdctl")
@@ -209,7 +189,7 @@ class CrashtestFaults(_CrashtestCase):
         self.assertEqual(done.text.count(" ... ok"), 3, done.text)
 
 
-class CrashtestSuites(_CrashtestCase):
+class CrashtestSuites(CrashtestCase):
     def requests(self, *words):
         points = self.crashtest(0, "--json", "--faults", "before", *words).json["points"]
         return [(point["write"], point["request"]) for point in points]
@@ -219,7 +199,7 @@ class CrashtestSuites(_CrashtestCase):
             self.requests("--setup", "cairn put app/s 1", "--check", "cairn put app/c 1",
                           "--prefix", "app/", "--", "sh", "-ec",
                           "cairn put log 1; cairn put app/k 1; cairn del a --prefix"),
-            [(2, 'put "app/k"'), (3, 'del "a"')])
+            [(1, 'put "app/k"'), (2, 'del "a"')])
 
     def test_a_fixed_port_replaces_the_variable(self):
         require("etcdctl")
@@ -232,17 +212,51 @@ class CrashtestSuites(_CrashtestCase):
                          [(1, 'put "k"')])
 
     def test_a_point_follows_its_call_when_the_order_changes(self):
-        script = """if mkdir once; then cairn put a 1; cairn put b 1
+        script = """exec 2>/dev/null; if mkdir once || mkdir twice; then cairn put a 1; cairn put b 1
                     else cairn put b 1; cairn put a 1; exit 1; fi"""
         done = self.crashtest(3, "--faults", "before", "--", "sh", "-c", script)
-        self.assertRegex(done.text, '(?s)> write 2 +put "a".*--point 1:before --call \'put "a"\'.*'
-                                    '> write 1 +put "b"')
-        self.assertIn('> write 2   put "a"', self.crashtest(
-            3, "--point", "1:before", "--call", 'put "a"', "--", "sh", "-c", script).text)
+        self.assertRegex(done.text, '(?s)write 2, put "a": .*> .* write 2 +put "a".*'
+                                    '--point 1:before --call \'put "a"\'.*> .* write 1 +put "b"')
+        self.assertRegex(self.crashtest(
+            3, "--point", "1:before", "--call", 'put "a"', "--", "sh", "-c", script).text,
+            '> .* write 2 +put "a"')
 
-    def test_a_key_that_differs_in_each_run_is_found_by_its_number(self):
-        [(_, request)] = self.requests("--", "sh", "-c", "cairn put key$$ v")
-        self.assertRegex(request, r'put "key\d+"')
+    def test_a_random_key_is_found_among_the_writes_of_others(self):
+        script = """echo >>runs; for i in $(seq $(wc -l <runs)); do cairn put noise 1; done
+                    cairn put "app/$(mktemp -u XXXXXXXX)/state" v"""
+        [(_, request)] = self.requests("--prefix", "app/", "--", "sh", "-c", script)
+        self.assertRegex(request, r'put "app/\w+/state"')
+        self.assertRegex(self.requests("--", "sh", "-c", script)[-1][1], r'put "app/\w+/state"')
+
+    def test_calls_before_a_mark_do_not_move_its_points(self):
+        script = """echo >>runs; for i in $(seq $(wc -l <runs)); do cairn put k 1; done
+                    cairn crashtest --begin; cairn put k 2; cairn crashtest --end
+                    test $(wc -l <runs) -lt 3"""
+        done = self.crashtest(3, "--faults", "before", "--", "sh", "-c", script)
+        self.assertRegex(done.text, '(?s)> [^\n]* put "k" = "2".* --mark 1 ')
+
+    def test_only_two_calls_of_a_name_are_points_unless_all_are_asked_for(self):
+        script = "for i in 1 2 3; do cairn put k $i; done"
+        self.assertEqual(len(self.requests("--jobs", "2", "--", "sh", "-c", script)), 2)
+        self.assertEqual(len(self.requests("--jobs", "3", "--all-calls", "--", "sh", "-c", script)), 3)
+
+    def test_a_fault_that_is_never_injected_fails_the_test(self):
+        done = self.crashtest(3, "--faults", "before,outage", "--prefix", "k", "--", "sh", "-c",
+                              "! mkdir once || cairn get k; cairn put other 1")
+        self.assertIn("never injected: outage", done.err)
+        self.assertNotIn("passed", done.text + done.err)
+
+    def test_equal_failures_are_shown_once_and_fail_fast_stops_at_the_first(self):
+        words = ("--faults", "before", "--", "sh", "-c",
+                 "cairn put a 1; cairn put b 1; mkdir once || mkdir twice || ! echo wrong")
+        done = self.crashtest(3, *words)
+        self.assertEqual([done.text.count(each) for each in ("FAILED", "| wrong", "repeat it")],
+                         [2, 1, 2])
+        for name in ("once", "twice"):
+            (self.folder / name).rmdir()
+        report = self.crashtest(3, "--json", "--fail-fast", *words).json
+        self.assertEqual(len(report["points"]), 1)
+        self.assertIn("timeout", report["not_tried"])
 
     def test_a_write_of_only_some_runs_is_skipped(self):
         for first_run_only, each_run, code, result in (
@@ -270,7 +284,8 @@ class CrashtestSuites(_CrashtestCase):
         done = self.crashtest(3, "--junit", "out.xml", "--point", "1:before", "--", "sh", "-c",
                               r"""cairn put "$0" "$0"; printf '%s\377\0' "$0"; exit 1""", text)
         self.assertNotIn("\x1b", done.text)
-        suite = ElementTree.parse(self.folder / "out.xml").getroot()
+        [suite] = ElementTree.parse(self.folder / "out.xml").getroot()
+        self.assertIn("cairn put", suite.get("name"))
         self.assertEqual((suite.get("tests"), suite.get("failures")), ("1", "1"))
         self.assertIn("| ]]><&\\x1b[2J\ufffd\\xff\\x00", suite.find("testcase/failure").text)
 
@@ -284,16 +299,16 @@ class CrashtestSuites(_CrashtestCase):
         self.assertEqual(printed.decode().split("\0")[:-1], words)
 
 
-class CrashtestPoints(_CrashtestCase):
+class CrashtestPoints(CrashtestCase):
     def test_an_http_client_gets_an_error_on_both_sides_of_the_commit(self):
         require("curl")
-        self.crashtest(0, "--", "sh", "-c", """
+        self.crashtest(0, "--faults", "before,after", "--", "sh", "-c", """
             curl -f "$CAIRN_HTTP_URL/put?key=k" -d v && reply=ok || reply=error
             value=$(cairn get k); echo "$reply $? $value" >>seen""")
-        self.assertEqual(self.seen(), ["ok 0 v", "error 3 ", "error 0 v", "error 0 v"])
+        self.assertEqual(self.seen(), ["ok 0 v", "ok 0 v", "error 3 ", "error 0 v", "error 0 v"])
 
     def test_cairns_client_writes_exactly_once_and_keys_stay_text(self):
-        report = self.crashtest(0, "--json", "--", "sh", "-ec", """
+        report = self.crashtest(0, "--json", "--faults", "before,after", "--", "sh", "-ec", """
             lease=$(cairn lease grant 1h); cairn lease keep-alive "${lease%% *}"
             cairn put "$0" v --if-absent; cairn get "$0"
             """, "\x1b\nclient write 9: x").json
@@ -303,26 +318,76 @@ class CrashtestPoints(_CrashtestCase):
         self.assertEqual(list(self.folder.glob("state/cairn/clusters/*")), [])
 
     def test_many_writes_in_few_blocks_are_sampled(self):
-        process = self.start("seq -f 'put k%g v' 298 | cairn batch")
+        process = self.start("seq -f 'put k%g v' 298 | cairn batch", "--faults", "before,after")
         self.assertRegex(process.stdout.readline(),
-                         "^298 writes; 596 crash points; testing an even sample of 200; about ")
+                         "^298 writes, .*; 596 crash points; testing an even sample of 200; about ")
         for write in (1, 1, 4):
             self.assertRegex(process.stdout.readline(), f"^write {write}, put .* ok$")
 
     def test_a_point_that_is_not_reached_or_times_out_does_not_pass(self):
-        done = self.crashtest(3, "--", "sh", "-c", "! mkdir once || cairn put k v")
+        done = self.crashtest(3, "--faults", "before,after", "--", "sh", "-c",
+                              "! mkdir once || cairn put k v")
         self.assertEqual(done.text.count("NOT REACHED (exit 0 after 0 writes)"), 2)
         done = self.crashtest(3, "--point", "1:after", "--timeout", "100ms", "--", "sleep", "600")
         self.assertRegex(done.text, "(?s)TIMED OUT.*--timeout 0.1 -- sleep 600")
 
 
-class CrashtestMistakes(_CrashtestCase):
+class CrashtestServices(CrashtestCase):
+    # It counts its starts, registers, and serves $CAIRN_RUN_DIR.
+    SERVICE = """echo start >>"$CAIRN_RUN_DIR/starts"; cairn put up yes || exit
+        exec python3 -m http.server -b 127.0.0.1 -d "$CAIRN_RUN_DIR" $CAIRN_PORT_1"""
+    ASK = "curl -sf 127.0.0.1:$CAIRN_PORT_1/starts"
+
+    def setUp(self):
+        super().setUp()
+        require("curl")
+
+    def test_kill_hits_the_service_which_restarts_and_lives_until_the_check_has_ended(self):
+        self.crashtest(0, "--faults", "kill", "--service", self.SERVICE,
+                       "--check", f'starts=$({self.ASK}) && echo $starts >>seen', "--", "sh", "-c",
+                       f"echo command >>seen; until {self.ASK}; do sleep 0.1; done")
+        self.assertEqual(self.seen(), 2 * ["command", "start"] + ["command", "start start"])
+
+    def test_a_service_that_exits_is_restarted_and_the_check_is_repeated(self):
+        service = 'curl -sf "$CAIRN_HTTP_URL/put?key=up" -d yes && exec sleep 600'
+        self.crashtest(0, "--point", "1:before", "--settle", "1h", "--service", service,
+                       "--check", "cairn get up && ! mkdir once", "--", "true")
+
+    def test_a_service_that_ignores_sigterm_is_killed_and_that_is_no_pass(self):
+        done = self.crashtest(2, "--timeout", "10s", "--service",
+                              "trap '' TERM; touch ready; sleep 600", "--", "sh", "-c",
+                              "until test -e ready; do sleep 0.05; done")
+        self.assertIn("did not end within 10 s after SIGTERM", done.err)
+
+    def test_an_interruption_ends_a_service_that_ignores_sigterm_and_leaves_a_whole_report(self):
+        for number in (signal.SIGINT, signal.SIGKILL):
+            process = self.start("sleep 600", "--junit", "out.xml", "--service",
+                                 f"trap '' TERM; touch {number.name}; sleep 600")
+            wait_until("the service runs", (self.folder / number.name).exists)
+            process.send_signal(number)
+            self.assertEqual(process.wait(PATIENCE), -number)
+            wait_until("all processes have ended", lambda: not self.processes())
+            self.assertTrue(ElementTree.parse(self.folder / "out.xml").find(".//error").text)
+
+    def test_envtest_reaches_the_cluster_through_the_forwarder(self):
+        require("etcdctl")
+        self.crashtest(0, "--faults", "after", "--check", "cairn get k", "--", "sh", "-ec", """
+            url=http://127.0.0.1:$CAIRN_PORT_1; unset ETCDCTL_ENDPOINTS; "$TEST_ASSET_ETCD" --help
+            "$TEST_ASSET_ETCD" --advertise-client-urls=$url --data-dir=unused \\
+                --listen-client-urls=$url --listen-peer-urls=http://localhost:0 &
+            until curl -sf $url/health; do sleep 0.1; done
+            "$TEST_ASSET_ETCD" --listen-client-urls=$url ||
+                grep "another envtest" "$CAIRN_RUN_DIR/../output.log"
+            until etcdctl --endpoints $url put k v; do sleep 0.1; done; kill $!""")
+
+
+class CrashtestMistakes(CrashtestCase):
     def test_bad_input_gets_a_message_and_leaves_nothing(self):
         port = self.enterContext(socket.create_server(("127.0.0.1", 0))).getsockname()[1]
         for words, message in (
                 ("", "COMMAND"), ("-- ./missing", 'can\'t run "./missing"'),
                 ("-- false", "fails even without"),
-                ("-- setsid --fork sleep 600", "wrote nothing"),
+                ("-- setsid --fork sleep 600", "made no call"),
                 ("--timeout 100ms -- sleep 600", "did not end"),
                 ("--timeout 0 -- true", "not a valid timeout"),
                 ("--faults before,lost -- true", 'there is no fault "lost"'),
@@ -338,11 +403,18 @@ class CrashtestMistakes(_CrashtestCase):
                 ("--junit missing/out.xml -- true", "missing/out.xml"),
                 (f"--etcd-port {port} -- true", f"port {port} is in use"),
                 (f"--etcd-port {port} --jobs 2 -- true", "can't share a port"),
+                (f"--etcd-port {port} --endpoints 3 -- true", "names only one endpoint"),
+                ("--endpoints 2 -- true", "--endpoints"),
+                ("--faults late -- true", "late needs --endpoints 3"),
+                ("--point 1:freeze -- true", "freeze needs --endpoints 3"),
+                ("--service ./missing -- sleep 600", "--service exited with 127"),
+                ("--service true -- sleep 600", "must run in the foreground"),
+                ("--service 'sleep 600' --timeout 100ms -- sleep 600", "has printed nothing"),
                 *((f"--point '{point}' -- true", "not a crash point")
                   for point in ("", "2", "0:after", "1:x"))):
             done = self.crashtest(2, *shlex.split(words))
             self.assertIn(message, done.err)
-            if kept := re.search("its output is in (.*)/.*/", done.err):
+            if kept := re.search(r"(?:is|are) in (\S*/cairn-crashtest-\w+)", done.err):
                 shutil.rmtree(kept[1])
             self.assertEqual(self.kept(), [])
         done = self.crashtest(2, "--json", "--", "sh", "-c", "echo why >&2; exit 9")
@@ -354,7 +426,7 @@ class CrashtestMistakes(_CrashtestCase):
         self.assertIn("the node ended unexpectedly", done.err)
 
     def test_an_interrupted_test_stops_all_jobs_and_reports_no_pass(self):
-        process = self.start("""cairn put k v; mkdir once && exit
+        process = self.start("""cairn put k v; mkdir once || mkdir twice && exit
                              touch "run$$"; sleep 600""", "--jobs", "2", "--junit", "out.xml")
         wait_until("both points run", lambda: len(list(self.folder.glob("run*"))) == 2)
         process.terminate()

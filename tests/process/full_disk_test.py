@@ -5,7 +5,7 @@ import os
 import unittest
 
 from harness.case import ProcessTest
-from harness.cluster import clean_environment, run_cairn, wait_until
+from harness.cluster import PROGRAM, clean_environment, run_cairn, wait_until
 from harness.etcd_port import EtcdPort, b64
 from harness.load import Shell, Writer, unique_puts
 from harness.small_disk import MIB, RESERVE, ROOM, Forbidden, SmallDisk, enter_namespace
@@ -29,16 +29,16 @@ class WaitsOnAFullDisk(ProcessTest):
         self.assertRegex(done.err, f"disk of node {node_id} is full: .* {ROOM // MIB} MiB of free")
         self.assertNotIn("timed out", done.err)
 
-    def test_dev_and_crashtest_say_how_much_space_they_need(self):
+    def test_dev_says_how_much_space_it_needs_and_crashtest_needs_no_reserve(self):
         cluster = self.make_cluster(1)
         folder = self.small_disk(cluster.directory / "small")
         environment = clean_environment(CAIRN_CONFIG=cluster.config, TMPDIR=folder)
         started = run_cairn("dev", folder / "dev", "--background", "--nodes", "1", "--free-ports",
                             "--owner", str(os.getpid()), environment=environment)
         self.assert_asks_for_space(started, 4)
-        tested = run_cairn("crashtest", "--", "true", environment=environment)
-        self.assert_asks_for_space(tested, 1)
-        self.assertIn("TMPDIR", tested.err)
+        tested = run_cairn("crashtest", "--faults", "before", "--", PROGRAM, "put", "k", "v",
+                           "--timeout", "60", environment=environment)
+        self.assertEqual(tested.code, 0, tested)
 
     def test_member_add_and_wait_end_when_the_new_node_has_no_space(self):
         cluster = self.make_cluster(1).form()

@@ -218,7 +218,8 @@ class OtherUsers(ProcessTest):
     def test_the_cluster_of_crashtest_serves_an_application_that_changes_its_user(self):
         put = [*as_user(OTHER), require("curl"), "-qsf", "--noproxy", "'*'", "-d", "v",
                '"$CAIRN_HTTP_URL/put?key=k"']
-        done = run_cairn("crashtest", "--setup", " ".join(put), "--", PROGRAM, "put", "k", "w",
+        done = run_cairn("crashtest", "--faults", "before", "--setup", " ".join(put),
+                         "--", PROGRAM, "put", "k", "w",
                          environment=clean_environment(CAIRN_CONFIG=self.cluster_of(ROOT).config))
         self.assertEqual(done.code, 0, done)
 

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <map>
 #include <sstream>
+#include <tuple>
 #include <utility>
 
 #include "base/text/lines.h"
@@ -14,63 +15,76 @@
 namespace cairn::cli {
 namespace {
 
-using api::CallKind;
-
 constexpr std::size_t kMaxPointsOfAFault = 100;
 constexpr std::uint64_t kMaxCallNumber = 1'000'000;
-/// A loop that polls an unchanged store gets only this many points.
-constexpr int kMaxEqualReads = 2;
-
-constexpr std::array kFaultRows = {
-    FaultRow{Fault::kBefore, "before", CallKind::kWrite, false, "request lost", "write",
-             "The node crashed before it committed the write, and restarted."},
-    FaultRow{Fault::kAfter, "after", CallKind::kWrite, false, "applied, reply lost", "write",
-             "The node applied the write, crashed before the reply, and restarted."},
-    FaultRow{Fault::kKill, "kill", CallKind::kWrite, true, "applied, command killed", "write",
-             "The write was applied. Before the reply the command got SIGKILL, lost its leases, "
-             "and ran again."},
-    FaultRow{Fault::kLease, "lease", CallKind::kWrite, true, "held until the leases expire",
-             "write while a lease exists",
-             "The write and the keep-alives were delayed until the leases had expired. Other "
-             "calls went on."},
-    FaultRow{Fault::kWatch, "watch", CallKind::kWrite, false, "watches broken",
-             "write while a watch is open",
-             "All watches broke before the write, and could resume only after it."},
-    FaultRow{Fault::kCompact, "compact", CallKind::kWrite, true,
-             "watches broken, history compacted", "write while a watch is open",
-             "All watches broke before the write, and the history was compacted before they "
-             "could resume."},
-    FaultRow{Fault::kLateWatch, "late-watch", CallKind::kWatch, false, "starts late", "watch",
-             "The watch started late, while other calls went on."},
-    FaultRow{Fault::kOutage, "outage", CallKind::kRead, true, "cluster unavailable", "read",
-             "From this read on, all calls failed as unavailable for up to 6 s."},
-    FaultRow{Fault::kStale, "stale", CallKind::kRead, false, "stale result",
-             "serializable read after a write",
-             "The serializable read saw the state from before the last write, as at a follower "
-             "that lags."},
-};
+constexpr int kPointsOfAName = 2;
 
 const FaultRow* FindFault(std::string_view name) {
-  const auto* const row = std::ranges::find(kFaultRows, name, &FaultRow::name);
-  return row == kFaultRows.end() ? nullptr : row;
+  const auto row = std::ranges::find(FaultRows(), name, &FaultRow::name);
+  return row == FaultRows().end() ? nullptr : &*row;
 }
 
-std::string FaultNames() { return text::JoinWords(NamesOf(EveryFault())); }
+std::string FaultNames() {
+  std::vector<std::string> names;
+  std::ranges::transform(FaultRows(), std::back_inserter(names), &FaultRow::name);
+  return text::JoinWords(names);
+}
 
-bool AppliesTo(Fault fault, const LoggedCall& call) {
-  const bool needs_watch = fault == Fault::kWatch || fault == Fault::kCompact;
-  return call.kind == RowOf(fault).kind && (!needs_watch || call.has_watch) &&
-         (fault != Fault::kLease || call.shortest_lease != 0) &&
-         (fault != Fault::kStale || call.may_be_stale);
+std::set<std::string> MaskedNamesOf(const CrashRun& run) {
+  std::set<std::string> names;
+  for (const CallRecord& call : run.calls()) {
+    if (call.number() != 0) {
+      names.insert(MaskLongNumbers(call.name()));
+    }
+  }
+  return names;
 }
 
 }  // namespace
 
-std::set<Fault> EveryFault() {
-  std::set<Fault> faults;
-  std::ranges::transform(kFaultRows, std::inserter(faults, faults.end()), &FaultRow::fault);
-  return faults;
+const std::vector<FaultRow>& FaultRows() {
+  using crashtest::KEEP_ALIVE;
+  using crashtest::READ;
+  using crashtest::WATCH;
+  using crashtest::WRITE;
+  // clang-format off
+  static const std::vector<FaultRow> kRows = {
+      {Fault::kBefore, "before", {WRITE}, false, "request lost", "write",
+       "The node crashed before it committed the write, and restarted."},
+      {Fault::kAfter, "after", {WRITE}, false, "applied, reply lost", "write",
+       "The node applied the write, crashed before the reply, and restarted."},
+      {Fault::kTimeout, "timeout", {WRITE}, false, "applied, timed out", "write",
+       "The node applied the write, but the client's call timed out."},
+      {Fault::kKill, "kill", {WRITE}, true, "applied, application killed", "write",
+       "The write was applied. Before the reply the application got SIGKILL, and ran again."},
+      {Fault::kLease, "lease", {WRITE, KEEP_ALIVE}, true, "held until the leases expire",
+       "write while a lease exists",
+       "This call and the keep-alives were delayed until the leases had ended. Other calls went on."},
+      {Fault::kWatch, "watch", {WRITE}, false, "watches broken", "write while a watch is open",
+       "All watches broke before the write, and could resume only after it."},
+      {Fault::kCompact, "compact", {WRITE}, true, "watches broken, history compacted",
+       "write while a watch is open",
+       "All watches broke before the write, and the history was compacted before they could resume."},
+      {Fault::kLateWatch, "late-watch", {WATCH}, false, "starts late", "watch",
+       "The watch started late, while other calls went on."},
+      {Fault::kOutage, "outage", {READ, WRITE, WATCH}, true, "node cut off", "call",
+       "From this call on, the node had no majority: calls waited and failed, and watches stayed "
+       "open but quiet unless they required a leader."},
+      {Fault::kStale, "stale", {READ}, false, "stale result",
+       "serializable read of a key that has changed",
+       "The serializable read saw its keys before their last change, as at a follower that lags."},
+      {Fault::kLate, "late", {WRITE}, false, "timed out, applied late", "write at etcd's API",
+       "The write timed out. Reads did not see it, and it was applied just before the next write."},
+      {Fault::kOvertake, "overtake", {WRITE}, false, "timed out, applied last",
+       "write at etcd's API", "The write timed out, and was applied after all later writes."},
+      {Fault::kFreeze, "freeze", {READ, WRITE, WATCH}, false, "node frozen", "call at etcd's API",
+       "From this call on, the node accepted connections and answered nothing."},
+  };
+  // clang-format on
+  return kRows;
 }
+
+const FaultRow& RowOf(Fault fault) { return FaultRows().at(static_cast<std::size_t>(fault)); }
 
 std::vector<std::string> NamesOf(const std::set<Fault>& faults) {
   std::vector<std::string> names;
@@ -79,13 +93,30 @@ std::vector<std::string> NamesOf(const std::set<Fault>& faults) {
   return names;
 }
 
-const FaultRow& RowOf(Fault fault) { return kFaultRows.at(static_cast<std::size_t>(fault)); }
-
 std::string NameOf(CallKind kind) {
-  return std::array{"write", "read", "watch", ""}.at(static_cast<std::size_t>(kind));
+  return std::array{"", "write", "read", "watch", "keep-alive", ""}.at(
+      static_cast<std::size_t>(kind));
 }
 
-Result<std::set<Fault>> ParseFaults(const std::string& list, bool has_check) {
+bool AppliesTo(Fault fault, const CallRecord& call) {
+  const bool needs_watch = fault == Fault::kWatch || fault == Fault::kCompact;
+  return std::ranges::count(RowOf(fault).kinds, call.kind()) > 0 &&
+         (!needs_watch || call.has_watch()) && (fault != Fault::kLease || call.leases() != 0) &&
+         (fault != Fault::kStale || call.stale_revision() != 0) &&
+         (fault < Fault::kLate || call.port() >= crashtest::ETCD_PORT);
+}
+
+bool CrashPoint::Counts(const CallRecord& call) const {
+  if (call.number() == 0 || (mark != 0 && call.mark() != mark)) {
+    return false;
+  }
+  return name.empty()          ? call.kind() == kind
+         : baseline != nullptr ? baseline->names.StableName(call.name()) == name
+                               : MatchesPattern(MaskLongNumbers(call.name()), name);
+}
+
+Result<std::set<Fault>> ParseFaults(const std::string& list, bool has_check,
+                                    bool has_three_endpoints) {
   std::set<Fault> faults;
   std::istringstream words(list + ",");
   for (std::string word; std::getline(words, word, ',');) {
@@ -94,8 +125,11 @@ Result<std::set<Fault>> ParseFaults(const std::string& list, bool has_check) {
       return Status::Usage("there is no fault " + text::Quote(word) +
                            "; --faults takes all, or a comma-separated list of " + FaultNames());
     }
-    for (const FaultRow& row : kFaultRows) {
-      if (name == row.name || (name == "all" && (has_check || row.fault != Fault::kKill))) {
+    for (const FaultRow& row : FaultRows()) {
+      const bool is_in_all = row.fault == Fault::kKill   ? has_check
+                             : row.fault == Fault::kLate ? has_three_endpoints
+                                                         : row.fault < Fault::kLate;
+      if (name == row.name || (name == "all" && is_in_all)) {
         faults.insert(row.fault);
       }
     }
@@ -103,7 +137,8 @@ Result<std::set<Fault>> ParseFaults(const std::string& list, bool has_check) {
   return faults;
 }
 
-Result<CrashPoint> ParseCrashPoint(const std::string& word, const std::string& identity) {
+Result<CrashPoint> ParseCrashPoint(const std::string& word, const std::string& name,
+                                   std::uint32_t mark) {
   const std::size_t colon = word.find(':');
   const auto number = static_cast<std::uint32_t>(
       terminal::ParseNumber(word.substr(0, colon), kMaxCallNumber).value_or(0));
@@ -114,49 +149,55 @@ Result<CrashPoint> ParseCrashPoint(const std::string& word, const std::string& i
                          "or 2:after. The faults are " +
                          FaultNames());
   }
-  return CrashPoint{row->fault, number, api::IdentityOf(identity), number};
+  return CrashPoint{row->fault, row->kinds.front(), number, MaskLongNumbers(name), number, mark};
 }
 
-CrashPlan PlanCrashPoints(const std::vector<LoggedCall>& calls, bool has_marks,
-                          const std::set<Fault>& faults) {
-  std::map<Fault, std::vector<std::size_t>> candidates;  // Indexes into `calls`.
-  std::vector<std::uint32_t> occurrences;
-  std::map<std::pair<CallKind, std::string>, std::uint32_t> counts;
-  std::map<std::pair<std::string, Revision>, int> equal_reads;
-  const auto first_run = std::make_shared<FirstRun>();
-  first_run->has_marks = has_marks;
-  for (const LoggedCall& call : calls) {
-    first_run->identities.insert(api::IdentityOf(call.name));
-    first_run->has_failed_write |= call.kind == CallKind::kWrite && call.has_failed;
-    occurrences.push_back(++counts[{call.kind, api::IdentityOf(call.name)}]);
-    if (!call.touches_prefix || (has_marks && !call.is_marked) ||
-        (call.kind == CallKind::kRead &&
-         ++equal_reads[{call.name + call.detail, call.revision}] > kMaxEqualReads)) {
+CrashPlan PlanCrashPoints(const CrashRun& first, const CrashRun& second,
+                          const std::set<Fault>& faults, bool all_calls) {
+  const auto baseline = std::make_shared<Baseline>();
+  baseline->names = CallNames(MaskedNamesOf(first), MaskedNamesOf(second));
+  baseline->ended_leases = std::max(first.ended_leases(), second.ended_leases());
+  CrashPlan plan;
+  std::map<Fault, std::vector<std::pair<int, CrashPoint>>> candidates;  // With the call's index.
+  std::map<std::pair<std::uint32_t, std::string>, std::uint32_t> occurrences;  // By mark and name.
+  std::map<std::tuple<Fault, std::uint32_t, std::string>, int> points_of_name;
+  for (int index = 0; index < first.calls_size(); ++index) {
+    const CallRecord& call = first.calls(index);
+    baseline->has_failed_write |= call.kind() == crashtest::WRITE && call.has_failed();
+    if (call.number() == 0 || (first.marks() > 0 && call.mark() == 0)) {
       continue;
     }
+    const std::string name = baseline->names.StableName(call.name());
+    const std::uint32_t occurrence = ++occurrences[{call.mark(), name}];
     for (const Fault fault : faults) {
-      if (AppliesTo(fault, call)) {
-        candidates[fault].push_back(occurrences.size() - 1);
+      if (!AppliesTo(fault, call)) {
+        continue;
+      }
+      // Only the first keep-alive of each lease has a number, and each of them is a point.
+      if (all_calls || call.kind() == crashtest::KEEP_ALIVE ||
+          ++points_of_name[{fault, call.mark(), name}] <= kPointsOfAName) {
+        candidates[fault].push_back(
+            {index, {fault, call.kind(), call.number(), name, occurrence, call.mark(), baseline}});
+      } else {
+        ++plan.repeated;
       }
     }
   }
-  CrashPlan plan;
-  std::set<std::pair<std::size_t, Fault>> chosen;
+  std::map<std::pair<int, Fault>, CrashPoint> chosen;
   for (const Fault fault : faults) {
-    const std::vector<std::size_t>& all = candidates[fault];
+    const auto& all = candidates[fault];
     const std::size_t count = std::min(all.size(), kMaxPointsOfAFault);
     for (std::size_t i = 0; i < count; ++i) {
-      chosen.emplace(all[i * (all.size() - 1) / std::max<std::size_t>(count - 1, 1)], fault);
+      const auto& [index, point] = all[i * (all.size() - 1) / std::max<std::size_t>(count - 1, 1)];
+      chosen[{index, fault}] = point;
     }
     plan.possible += all.size();
     if (all.empty()) {
       plan.not_applicable.insert(fault);
     }
   }
-  for (const auto& [index, fault] : chosen) {
-    const LoggedCall& call = calls[index];
-    plan.points.push_back({fault, call.number, api::IdentityOf(call.name), occurrences[index],
-                           call.shortest_lease, first_run});
+  for (const auto& [order, point] : chosen) {
+    plan.points.push_back(point);
   }
   return plan;
 }

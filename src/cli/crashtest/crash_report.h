@@ -1,5 +1,5 @@
 #pragma once
-// Judges the run of a crash point, and reports it as text, JSON and JUnit XML.
+// Judges the run of a crash point, and reports it as text and JSON.
 
 #include <cstdint>
 #include <string>
@@ -12,13 +12,17 @@ namespace cairn::cli {
 
 enum class Verdict : std::uint8_t { kPassed, kSkipped, kFailed, kTimedOut, kNotReached };
 
-[[nodiscard]] Verdict Judge(const RunOptions& options, Fault fault, const CrashRun& run);
+[[nodiscard]] Verdict Judge(const RunOptions& options, const CrashRun& run);
 
 struct PointReport {
+  Fault fault = Fault::kBefore;
+  bool is_injected = false;
   Verdict verdict = Verdict::kPassed;
-  std::string title;    ///< The call and the fault.
-  std::string result;   ///< As in "FAILED (exit 1)".
-  std::string details;  ///< Indented lines that explain a failure; empty if there is none.
+  std::string title;      ///< The call and the fault.
+  std::string result;     ///< As in "FAILED (exit 1)".
+  std::string details;    ///< Indented lines that explain a failure; empty if there is none.
+  std::string repeat;     ///< The line with the command that repeats a failure.
+  std::string last_line;  ///< Of the output of a failure.
   std::string test_name;
   Micros took = 0;
   text::Json json;
@@ -26,15 +30,17 @@ struct PointReport {
   [[nodiscard]] bool is_failure() const { return verdict > Verdict::kSkipped; }
 };
 
-/// `folder` has the files of the run.
+/// `folder` has the files of the run. After a failure it also gets the table of all calls.
 [[nodiscard]] PointReport ReportPoint(const RunOptions& options, const CrashPoint& point,
                                       const CrashRun& run, const std::string& folder);
 
 /// Returns the last lines of the file, indented and safe to print. Each line ends with a newline.
 [[nodiscard]] std::string LastLinesOf(const std::string& path);
 
-/// Returns a JUnit document with a test case for each point. `error`: why the test has stopped early, or empty.
-[[nodiscard]] std::string JUnitXml(const std::vector<PointReport>& reports,
-                                   const std::string& error);
+/// Returns the last lines of each service's output, under a heading.
+[[nodiscard]] std::string OutputOfServices(const RunOptions& options, const std::string& folder);
+
+/// Quotes the words for any POSIX shell.
+[[nodiscard]] std::string CommandText(const std::vector<std::string>& command);
 
 }  // namespace cairn::cli

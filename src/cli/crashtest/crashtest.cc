@@ -10,14 +10,19 @@
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
+#include <map>
 #include <ostream>
 #include <utility>
 
+#include "base/common/return_if_error.h"
+#include "base/system/clock.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
 #include "cli/crashtest/crash_report.h"
+#include "cli/crashtest/etcd_forwarder.h"
+#include "cli/crashtest/junit_file.h"
 #include "cli/crashtest/point_runner.h"
+#include "cli/crashtest/run_driver.h"
 #include "cli/locks/end_signal.h"
 #include "cli/locks/lease_verbs.h"
 #include "cli/locks/supervised_command.h"
@@ -30,16 +35,21 @@ constexpr std::uint32_t kMaxCountedWrites = 1'000'000;
 
 struct CrashtestOptions {
   RunOptions run;
-  std::string faults = "before,after";
+  std::string faults = "all";
   std::optional<std::string> point;
   std::string call;
+  std::uint32_t mark = 0;
   std::optional<double> timeout;
   std::optional<double> settle;
+  std::optional<double> outage;
   std::string junit;
   std::uint32_t jobs = 1;
+  bool all_calls = false;
+  bool fail_fast = false;
   bool json = false;
   bool begin = false;
   bool end = false;
+  std::optional<std::uint16_t> forward_to;
 };
 
 void Discard(const std::string& folder) {
@@ -47,9 +57,11 @@ void Discard(const std::string& folder) {
   std::filesystem::remove_all(folder, ignored);
 }
 
-/// Returns a usage error that ends with the output in this file of the folder. Deletes the folder if there is none.
-Status ProblemWithOutput(const std::string& problem, const std::string& folder, const char* file) {
-  const std::string lines = LastLinesOf(folder + file);
+/// Returns a usage error that ends with the output in this file of the folder, and that of the services.
+/// Deletes the folder if there is none.
+Status ProblemWithOutput(const std::string& problem, const std::string& folder,
+                         const std::string& file, const std::string& services = "") {
+  const std::string lines = LastLinesOf(folder + file) + services;
   if (lines.empty()) {
     Discard(folder);
     return Status::Usage(problem);
@@ -57,18 +69,41 @@ Status ProblemWithOutput(const std::string& problem, const std::string& folder, 
   return Status::Usage(problem + "\n" + lines + "its output is in " + folder + file);
 }
 
+std::size_t CountCalls(const CrashRun& run, CallKind kind) {
+  return static_cast<std::size_t>(std::ranges::count(run.calls(), kind, &CallRecord::kind));
+}
+
+/// Returns roughly how long a fault waits.
+Micros WaitOf(Fault fault, const RunOptions& options) {
+  switch (fault) {
+    case Fault::kBefore:
+    case Fault::kAfter:
+    case Fault::kStale:
+      return 0;
+    case Fault::kWatch:
+    case Fault::kCompact:
+    case Fault::kLateWatch:
+      return options.settle / 2;
+    case Fault::kOutage:
+      return options.outage.value_or(kOutageTime);
+    case Fault::kKill:
+      return options.settle;
+    case Fault::kTimeout:
+    case Fault::kLease:
+    case Fault::kLate:
+    case Fault::kOvertake:
+    case Fault::kFreeze:
+      break;
+  }
+  return 5 * kSecond;
+}
+
 std::string DurationText(const std::vector<CrashPoint>& points, const CrashtestOptions& options,
                          Micros one_run) {
-  const RunOptions& run = options.run;
   Micros all = 0;
   for (const CrashPoint& point : points) {
-    const Fault fault = point.fault;
-    const Micros lease = point.lease_seconds * kSecond;
-    all += one_run * (fault == Fault::kAfter || fault == Fault::kKill ? 2 : 1);
-    all += fault == Fault::kOutage                                ? kOutageTime
-           : fault == Fault::kLease && lease <= run.timeout       ? lease + run.settle
-           : fault >= Fault::kWatch && fault <= Fault::kLateWatch ? run.settle / 2
-                                                                  : 0;
+    const bool runs_twice = point.fault == Fault::kAfter || point.fault == Fault::kKill;
+    all += one_run * (runs_twice ? 2 : 1) + WaitOf(point.fault, options.run);
   }
   const Micros seconds = all / std::min<std::size_t>(options.jobs, points.size()) / kSecond + 1;
   return seconds < 90 ? fmt::format("{} s", seconds) : fmt::format("{} min", (seconds + 30) / 60);
@@ -87,20 +122,22 @@ class Crashtest {
     status = status.ok() ? TestAll() : status;
     ::rmdir(root_.c_str());  // This fails if a run was kept.
     const bool is_complete = status.ok();
-    status = is_complete ? Summarize() : status;
-    const bool is_error = !status.ok() && std::ranges::none_of(reports_, &PointReport::is_failure);
-    if (junit_.is_open() &&
-        !(junit_ << JUnitXml(reports_, is_error || !is_complete ? status.message() : "")).flush()) {
-      status = storage::SystemError("write", options_.junit, errno);
-    }
+    status = is_complete ? Outcome() : status;
+    // Failed points explain the status, unless the test has stopped early.
+    const bool is_error = !is_complete || std::ranges::none_of(reports_, &PointReport::is_failure);
+    const Status written = WriteJUnit(is_error ? status.message() : "", /*is_final=*/true);
+    status = is_complete && !written.ok() ? written : status;
     if (options_.json) {
       text::Json json = OperationJson({"crashtest", {}, {}}, client::ResultOf(status), false);
       json.update(json_);
+      json["injected"] = std::ranges::count_if(reports_, &PointReport::is_injected);
       *streams_.out << text::Dump(json) << "\n";
-    } else if (!status.ok()) {
+    } else if (status.ok()) {
+      Print(Summary());
+    } else {
       Refuse(streams_, false, "crashtest", status);
     }
-    if (is_complete && !options_.point) {
+    if (is_complete || status.code() == Code::kConditionFailed) {
       PrintUntriedFaults();
     }
     const int exit_code = Written(streams_, status.code());
@@ -117,22 +154,24 @@ class Crashtest {
     if (options_.timeout) {
       const Result<Micros> timeout =
           TimeoutOf({.config = {}, .key = {}, .timeout = options_.timeout});
-      if (!timeout.ok()) {
-        return timeout.status();
-      }
+      CAIRN_RETURN_IF_ERROR(timeout.status());
       run.timeout = timeout.value();
     }
     run.settle = options_.settle ? static_cast<Micros>(*options_.settle * kSecond) : run.settle;
-    const Result<std::set<Fault>> faults = ParseFaults(options_.faults, !run.check.empty());
-    if (!faults.ok()) {
-      return faults.status();
+    if (options_.outage) {
+      run.outage = static_cast<Micros>(*options_.outage * kSecond);
     }
-    faults_ = faults.value();
+    CAIRN_RETURN_IF_ERROR(ChooseFaults());
     if (run.etcd_port != 0 && options_.jobs > 1) {
       return Status::Usage("clusters can't share a port; leave out --etcd-port or --jobs");
     }
-    if (!options_.junit.empty() && (junit_.open(options_.junit), !junit_)) {
-      return Status::Usage(storage::SystemError("write", options_.junit, errno).message());
+    if (run.etcd_port != 0 && run.endpoints > 1) {
+      return Status::Usage(
+          "--etcd-port names only one endpoint; leave it out, and pass $ETCDCTL_ENDPOINTS to your "
+          "application");
+    }
+    if (const Status written = WriteJUnit(kUnfinished, /*is_final=*/false); !written.ok()) {
+      return Status::Usage(written.message());
     }
     const char* const variable = std::getenv("TMPDIR");
     const std::string parent = variable != nullptr && *variable == '/' ? variable : "/tmp";
@@ -146,35 +185,67 @@ class Crashtest {
     return Status::Ok();
   }
 
-  Status TestAll() {
-    const auto take = [this](const CrashPoint& point, const CrashRun& run,
-                             const std::string& folder) {
-      const Status usable = CheckRun(run, folder);
-      return !usable.ok()        ? usable
-             : point.number == 0 ? Plan(run, folder)
-                                 : Report(point, run, folder);
-    };
+  Status ChooseFaults() {
+    const RunOptions& run = options_.run;
     if (options_.point) {
-      const Result<CrashPoint> point = ParseCrashPoint(*options_.point, options_.call);
-      return point.ok() ? runner_->Test({point.value()}, take) : point.status();
+      const Result<CrashPoint> point =
+          ParseCrashPoint(*options_.point, options_.call, options_.mark);
+      CAIRN_RETURN_IF_ERROR(point.status());
+      plan_.points = {point.value()};
+      faults_ = {point->fault};
+    } else {
+      const auto faults = ParseFaults(options_.faults, !run.check.empty(), run.endpoints > 1);
+      CAIRN_RETURN_IF_ERROR(faults.status());
+      faults_ = faults.value();
     }
-    const Status planned = runner_->Test({CrashPoint{}}, take);
-    return planned.ok() ? runner_->Test(plan_.points, take) : planned;
+    for (const FaultRow& row : FaultRows()) {
+      const bool lacks_endpoints = row.fault >= Fault::kLate && run.endpoints == 1;
+      if (lacks_endpoints && faults_.contains(row.fault)) {
+        return Status::Usage(fmt::format(
+            "the fault {} needs --endpoints 3, because only a client of several nodes can meet it",
+            row.name));
+      }
+      if (!faults_.contains(row.fault) && !options_.point) {
+        untried_[row.fault] = lacks_endpoints                                  ? "use --endpoints 3"
+                              : row.fault == Fault::kKill && run.check.empty() ? "use --check"
+                                                                               : "use --faults";
+        json_["not_tried"].push_back(row.name);
+      }
+    }
+    return Status::Ok();
+  }
+
+  Status TestAll() {
+    const auto take = [this](const CrashPoint& point, CrashRun run, const std::string& folder) {
+      CAIRN_RETURN_IF_ERROR(CheckRun(run, folder));
+      return point.number == 0 ? TakeBaseline(std::move(run), folder) : Report(point, run, folder);
+    };
+    // The second run without a fault shows which parts of the keys are random.
+    while (plan_.points.empty()) {
+      CAIRN_RETURN_IF_ERROR(runner_->Test({CrashPoint{}}, take));
+    }
+    return runner_->Test(plan_.points, take);
   }
 
   /// Returns an error if the whole test must stop.
   [[nodiscard]] Status CheckRun(const CrashRun& run, const std::string& folder) const {
-    if (run.code == Code::kUsage) {
+    if (!run.service_problem().empty()) {
+      return Status::Usage(fmt::format("--service {}\n{}the files of this run are in {}",
+                                       run.service_problem(),
+                                       OutputOfServices(options_.run, folder), folder));
+    }
+    if (static_cast<Code>(run.code()) == Code::kUsage) {
       Discard(folder);
-      return Status::Usage(run.message);
+      return Status::Usage(run.message());
     }
-    if (run.code != Code::kOk) {
-      return Status::Other(run.message + "\nthe files of this run are in " + folder);
+    if (run.code() != 0) {
+      return Status::Other(run.message() + "\nthe files of this run are in " + folder);
     }
-    if (run.setup_exit_code != 0) {
-      return ProblemWithOutput("--setup " + Failure(run.setup_exit_code, ""), folder, kSetupOutput);
+    if (run.setup_exit_code() != 0) {
+      return ProblemWithOutput("--setup " + Failure(run.setup_exit_code(), ""), folder,
+                               kSetupOutput);
     }
-    if (run.exit_code == SupervisedCommand::kCantRun && run.calls.empty() &&
+    if (run.exit_code() == SupervisedCommand::kCantRun &&
         LastLinesOf(folder + kCommandOutput).empty()) {
       Discard(folder);
       return Status::Usage("can't run " + text::Quote(options_.run.command.front(), PATH_MAX) +
@@ -191,104 +262,157 @@ class Crashtest {
                : fmt::format("fails{} (exit {}); it must pass on a new cluster", when, exit_code);
   }
 
-  /// Returns why the run without a fault gives no test, or "".
-  [[nodiscard]] std::string ProblemOfCommand(const CrashRun& run, std::size_t writes) const {
-    if (writes >= kMaxCountedWrites) {
+  /// Returns why a run without a fault gives no test, or "".
+  [[nodiscard]] std::string ProblemOfCommand(const CrashRun& run) const {
+    if (CountCalls(run, crashtest::WRITE) >= kMaxCountedWrites) {
       return "makes " + text::CountText(kMaxCountedWrites) +
              " writes or more; test a smaller workload";
     }
-    if (run.exit_code != 0) {
-      return Failure(run.exit_code, " even without a crash");
+    if (run.exit_code() != 0) {
+      return Failure(run.exit_code(),
+                     first_run_ ? " in its second run without a crash" : " even without a crash");
     }
-    if (!run.are_marks_in_order) {
+    if (run.has_misplaced_mark()) {
       return "sets its marks out of order; --begin must come first, and alternate with --end";
     }
-    if (!plan_.points.empty()) {
+    if (first_run_ || !PlanCrashPoints(run, run, faults_, false).points.empty()) {
       return "";
     }
-    if (run.calls.empty() || (writes == 0 && faults_.contains(Fault::kBefore))) {
+    if (run.calls().empty()) {
       return options_.run.etcd_port != 0
-                 ? fmt::format("wrote nothing; it must use 127.0.0.1:{}", options_.run.etcd_port)
-                 : "wrote nothing; it must use the cluster in $CAIRN_CONFIG, $ETCDCTL_ENDPOINTS or "
+                 ? fmt::format("made no call; it must use 127.0.0.1:{}", options_.run.etcd_port)
+                 : "made no call; it must use the cluster in $CAIRN_CONFIG, $ETCDCTL_ENDPOINTS or "
                    "$CAIRN_HTTP_URL";
     }
     return fmt::format(
         "has no crash point: it makes no {}{}{}; check --faults, --prefix and the marks",
-        RowOf(*faults_.begin()).needs,
+        faults_.contains(Fault::kOutage) ? "call" : RowOf(*faults_.begin()).needs,
         options_.run.prefix.empty() ? "" : " under the prefix " + text::Quote(options_.run.prefix),
-        run.marks > 0 ? " between --begin and --end" : "");
+        run.marks() > 0 ? " between --begin and --end" : "");
   }
 
-  Status Plan(const CrashRun& run, const std::string& folder) {
-    const auto count = [&run](api::CallKind kind) {
-      return static_cast<std::size_t>(std::ranges::count(run.calls, kind, &LoggedCall::kind));
-    };
-    plan_ = PlanCrashPoints(run.calls, run.marks > 0, faults_);
-    if (const std::string problem = ProblemOfCommand(run, count(api::CallKind::kWrite));
-        !problem.empty()) {
-      return ProblemWithOutput("the command " + problem, folder, kCommandOutput);
+  Status TakeBaseline(CrashRun run, const std::string& folder) {
+    const std::string services = OutputOfServices(options_.run, folder);
+    if (const std::string problem = ProblemOfCommand(run); !problem.empty()) {
+      return ProblemWithOutput("the command " + problem, folder, kCommandOutput, services);
     }
-    if (run.check_exit_code != 0) {
-      return ProblemWithOutput("--check " + Failure(run.check_exit_code, " even without a crash"),
-                               folder, kCheckOutput);
+    if (run.check_exit_code() != 0) {
+      return ProblemWithOutput("--check " + Failure(run.check_exit_code(), " even without a crash"),
+                               folder, kCheckOutput, services);
     }
     Discard(folder);
-    const bool is_sample = plan_.points.size() < plan_.possible;
-    json_["writes"] = count(api::CallKind::kWrite);
-    json_["sampled"] = is_sample;
-    std::string line = text::Plural(count(api::CallKind::kWrite), "write");
-    if (*faults_.rbegin() >= Fault::kLateWatch) {
-      line += ", " + text::Plural(count(api::CallKind::kRead), "read") + ", " +
-              text::Plural(count(api::CallKind::kWatch), "watch", "es");
+    if (first_run_) {
+      plan_ = PlanCrashPoints(*first_run_, run, faults_, options_.all_calls);
+      PrintPlan(*std::exchange(first_run_, std::nullopt));
+    } else {
+      first_run_ = std::move(run);
     }
+    return Status::Ok();
+  }
+
+  void PrintPlan(const CrashRun& run) {
+    const bool is_sample = plan_.points.size() < plan_.possible;
+    json_["writes"] = CountCalls(run, crashtest::WRITE);
+    json_["sampled"] = is_sample;
     Print(fmt::format(
-        "{}; {}{}; about {}", line, text::Plural(plan_.possible, "crash point"),
+        "{}, {}, {}; {}{}; about {}", text::Plural(CountCalls(run, crashtest::WRITE), "write"),
+        text::Plural(CountCalls(run, crashtest::READ), "read"),
+        text::Plural(CountCalls(run, crashtest::WATCH), "watch", "es"),
+        text::Plural(plan_.possible, "crash point"),
         is_sample ? fmt::format("; testing an even sample of {}", plan_.points.size()) : "",
-        DurationText(plan_.points, options_, run.took)));
+        DurationText(plan_.points, options_, run.took())));
+    if (plan_.repeated > 0) {
+      Print(fmt::format("only the first two calls of each name are points; --all-calls adds {}",
+                        plan_.repeated));
+    }
     if (const std::vector<std::string> names = NamesOf(plan_.not_applicable); !names.empty()) {
       json_["not_applicable"] = names;
       Print(fmt::format("not applicable to these calls: {}", fmt::join(names, ", ")));
     }
-    return Status::Ok();
   }
 
   Status Report(const CrashPoint& point, const CrashRun& run, const std::string& folder) {
-    const PointReport& report =
-        reports_.emplace_back(ReportPoint(options_.run, point, run, folder));
+    PointReport report = ReportPoint(options_.run, point, run, folder);
     json_["points"].push_back(report.json);
     if (!report.is_failure()) {
       Discard(folder);
     }
+    const auto equal = std::ranges::find_if(reports_, [&report](const PointReport& earlier) {
+      return earlier.fault == report.fault && !report.last_line.empty() &&
+             earlier.last_line == report.last_line;
+    });
     if (!options_.json || report.is_failure()) {
       *(options_.json ? streams_.err : streams_.out)
           << report.title << " ... " << report.result << "\n"
-          << report.details << std::flush;
+          << (equal == reports_.end() ? report.details
+                                      : "  the output ends as it did at " + equal->title + "\n")
+          << report.repeat << std::flush;
     }
-    return Status::Ok();
+    reports_.push_back(std::move(report));
+    const std::size_t left = plan_.points.size() - reports_.size();
+    if (options_.fail_fast && reports_.back().is_failure() && left > 0) {
+      return {Code::kConditionFailed,
+              fmt::format("a crash point did not pass; --fail-fast leaves {} untested", left)};
+    }
+    return WriteJUnit(kUnfinished, /*is_final=*/false);
   }
 
-  [[nodiscard]] Status Summarize() const {
+  [[nodiscard]] std::string Summary() const {
     const auto failed = std::ranges::count_if(reports_, &PointReport::is_failure);
-    const auto passed = std::ranges::count(reports_, Verdict::kPassed, &PointReport::verdict);
-    const auto skipped = std::ssize(reports_) - failed - passed;
-    const std::string summary =
-        fmt::format("{} of {} crash points {}{}", failed > 0 ? failed : passed, reports_.size(),
-                    failed > 0 ? "did not pass" : "passed",
-                    skipped > 0 ? fmt::format("; {} skipped", skipped) : "");
-    if (failed > 0 || passed == 0) {
-      return {Code::kConditionFailed, summary};
+    const auto skipped = std::ranges::count(reports_, Verdict::kSkipped, &PointReport::verdict);
+    return fmt::format("{} of {} crash points {}{}",
+                       failed > 0 ? failed : std::ssize(reports_) - skipped, reports_.size(),
+                       failed > 0 ? "did not pass" : "passed",
+                       skipped > 0 ? fmt::format("; {} skipped", skipped) : "");
+  }
+
+  [[nodiscard]] Status Outcome() const {
+    if (std::ranges::any_of(reports_, &PointReport::is_failure)) {
+      return {Code::kConditionFailed, Summary()};
     }
-    Print(summary);
-    return Status::Ok();
+    std::set<Fault> missed;
+    for (const PointReport& report : reports_) {
+      missed.insert(report.fault);
+    }
+    for (const PointReport& report : reports_) {
+      if (report.is_injected) {
+        missed.erase(report.fault);
+      }
+    }
+    if (missed.empty()) {
+      return Status::Ok();
+    }
+    return {Code::kConditionFailed,
+            fmt::format("never injected: {}. The lines above say why each point was skipped. Make "
+                        "the command wait until these calls have happened, or leave the fault out "
+                        "of --faults",
+                        fmt::join(NamesOf(missed), ", "))};
+  }
+
+  [[nodiscard]] Status WriteJUnit(const std::string& error, bool is_final) const {
+    std::string name = "crashtest " + CommandText(options_.run.command);
+    for (const std::string& service : options_.run.services) {
+      name += " with " + service;
+    }
+    return options_.junit.empty()
+               ? Status::Ok()
+               : WriteJUnitFile(options_.junit,
+                                {name, system::MonotonicNow() - began_, untried_, error}, reports_,
+                                is_final);
   }
 
   void PrintUntriedFaults() const {
-    std::set<Fault> untried = EveryFault();
-    std::erase_if(untried, [this](Fault fault) { return faults_.contains(fault); });
-    if (!untried.empty()) {
-      const bool needs_kill = options_.run.check.empty() && !faults_.contains(Fault::kKill);
-      Print(fmt::format("not tried: {}; use --faults all{}", fmt::join(NamesOf(untried), ", "),
-                        needs_kill ? ",kill" : ""));
+    std::map<std::string, std::set<Fault>> by_reason;
+    for (const auto& [fault, reason] : untried_) {
+      by_reason[reason].insert(fault);
+    }
+    std::vector<std::string> groups;
+    groups.reserve(by_reason.size());
+    for (const auto& [reason, faults] : by_reason) {
+      groups.push_back(fmt::format("{} ({})", fmt::join(NamesOf(faults), ", "), reason));
+    }
+    if (!groups.empty()) {
+      Print(fmt::format("not tried: {}", fmt::join(groups, "; ")));
     }
   }
 
@@ -298,15 +422,22 @@ class Crashtest {
     }
   }
 
+  static constexpr char kUnfinished[] = "the test was stopped before it had tested all points";
+
+  const Micros began_ = system::MonotonicNow();
   CrashtestOptions options_;
   Streams streams_;
   std::set<Fault> faults_;
-  std::ofstream junit_;
-  std::string root_;  // Holds one folder for each run.
+  std::map<Fault, std::string> untried_;  // With the way to try each.
+  std::string root_;                      // Holds one folder for each run.
   std::optional<PointRunner> runner_;
+  std::optional<CrashRun> first_run_;  // Until the second run without a fault has ended.
   CrashPlan plan_;
   std::vector<PointReport> reports_;
-  text::Json json_ = {{"writes", nullptr}, {"sampled", false}, {"points", text::Json::array()}};
+  text::Json json_ = {{"writes", nullptr},
+                      {"sampled", false},
+                      {"not_tried", text::Json::array()},
+                      {"points", text::Json::array()}};
 };
 
 void AddTestOptions(CLI::App* command, CrashtestOptions* options) {
@@ -314,9 +445,13 @@ void AddTestOptions(CLI::App* command, CrashtestOptions* options) {
     return command->add_option(name, value, what)->type_name(type);
   };
   const CLI::Validator not_empty = NotEmpty("leave the option out");
-  CLI::Option* faults = add("--faults", options->faults, "LIST",
-                            "the faults to inject, or all (default: before,after)");
+  CLI::Option* faults =
+      add("--faults", options->faults, "LIST", "the faults to inject (default: all)");
   add("--setup", options->run.setup, "SHELL", "run this before each run, without faults")
+      ->check(not_empty);
+  add("--service", options->run.services, "SHELL",
+      "keep this running beside COMMAND and the check; may be repeated")
+      ->allow_extra_args(false)
       ->check(not_empty);
   add("--check", options->run.check, "SHELL",
       "run this after each run, without faults; it must exit 0")
@@ -325,20 +460,34 @@ void AddTestOptions(CLI::App* command, CrashtestOptions* options) {
   add("--etcd-port", options->run.etcd_port, "PORT",
       "serve etcd's API at this port, and leave $ETCDCTL_ENDPOINTS unset")
       ->check(CLI::Range(1024, 65535));
+  add("--endpoints", options->run.endpoints, "N",
+      "1, or 3 if the application must survive the loss of a node (default: 1)")
+      ->check(CLI::IsMember({1, 3}).description(""));
+  command->add_flag("--all-calls", options->all_calls,
+                    "test all calls, not only the first two of each name");
+  command->add_flag("--fail-fast", options->fail_fast,
+                    "stop at the first point that does not pass");
   CLI::Option* point = add("--point", options->point, "POINT",
                            "test only this crash point, such as 2:after or 1:outage");
   point->excludes(faults);
   add("--call", options->call, "NAME",
       "with --point: count only calls with this name, such as 'put \"n\"'")
       ->needs(point);
+  add("--mark", options->mark, "N", "with --point: count only calls after this --begin")
+      ->check(CLI::Range(1, 1'000'000))
+      ->needs(point);
   add("--timeout", options->timeout, "TIME", "how long one run of COMMAND may take (default: 60s)");
   add("--settle", options->settle, "TIME",
       "how long clients get to react to an expired lease; watches wait half as long (default: 3s)")
       ->check(CLI::Range(0.0, 3600.0));
+  add("--outage", options->outage, "TIME",
+      "how long an outage lasts (default: 6s; with three endpoints, until COMMAND ends)")
+      ->check(CLI::Range(0.1, 3600.0));
   add("--jobs", options->jobs, "N", "test this many points at once (default: 1)")
       ->check(CLI::Range(1, 64));
   add("--junit", options->junit, "FILE", "also write the results as JUnit XML")->check(not_empty);
   command->add_flag("--json", options->json, "print JSON");
+  command->add_option(kForwardOption, options->forward_to)->group("");
 }
 
 }  // namespace
@@ -360,20 +509,25 @@ void AddCrashtest(CLI::App* app, const std::shared_ptr<Context>& context) {
       add_mark("--begin", &options->begin, "called by COMMAND: the crash points begin here");
   add_mark("--end", &options->end, "called by COMMAND: the crash points end here")->excludes(begin);
   command->footer(
-      "COMMAND runs once without a fault, and then once for each crash point. Each run gets a new "
-      "cluster of one node, in $CAIRN_CONFIG, $ETCDCTL_ENDPOINTS and $CAIRN_HTTP_URL, and an empty "
-      "folder in $CAIRN_RUN_DIR. COMMAND or --check must exit 0 only if the data are correct.\n\n"
-      "The faults: before and after lose a write or its reply; kill kills COMMAND after a write, "
-      "and runs it again; lease delays a write until the leases expire; watch breaks the watches "
-      "during a write, and compact also compacts the history; late-watch delays a new watch; "
-      "outage fails all calls for 6 s; stale serves old data to a serializable read. all includes "
-      "kill only with --check.\n\n"
-      "It exits 3 if a crash point did not pass, and 2 if COMMAND fails without a fault or has no "
-      "crash point.");
+      "COMMAND runs twice without a fault, and then once for each crash point. Each run gets a new "
+      "cluster of one node, in $CAIRN_CONFIG, $ETCDCTL_ENDPOINTS and $CAIRN_HTTP_URL, an empty "
+      "folder in $CAIRN_RUN_DIR, and free ports in $CAIRN_PORT_1 to $CAIRN_PORT_8. COMMAND or "
+      "--check must exit 0 only if the data are correct.\n\n"
+      "The faults: before and after lose a write or its reply; timeout applies a write that times "
+      "out; kill kills the application after a write, and runs it again; lease lets the leases "
+      "expire; watch breaks the watches during a write, and compact also compacts the history; "
+      "late-watch delays a new watch; outage cuts the node off; stale serves old data to a "
+      "serializable read. With --endpoints 3: late applies a write after it has timed out, and "
+      "overtake after all later writes; freeze stops a node. all includes kill only with --check, "
+      "and never overtake or freeze.\n\n"
+      "It exits 3 if a crash point did not pass or a fault was never injected, and 2 if COMMAND "
+      "fails without a fault or has no crash point.");
   command->callback([options, context] {
     const Streams& streams = context->streams;
-    if (options->begin || options->end) {
-      const Status sent = SendMark(options->begin);
+    if (options->begin || options->end || options->forward_to) {
+      const Status sent = options->forward_to ? RunEtcdForwarder(*options->forward_to,
+                                                                 options->run.command, streams.out)
+                                              : SendMark(options->begin);
       *context->exit_code = sent.ok() ? 0 : Refuse(streams, options->json, "crashtest", sent);
     } else {
       *context->exit_code = Crashtest(*options, streams).Main();

@@ -10,7 +10,6 @@
 #include <csignal>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <map>
 #include <set>
 
@@ -28,59 +27,56 @@ constexpr char kResultFile[] = "/result";
 
 std::string SequenceOfCalls(const CrashRun& run) {
   std::string sequence;
-  for (const LoggedCall& call : run.calls) {
-    sequence += api::IdentityOf(call.name) + "\n";
+  for (const CallRecord& call : run.calls()) {
+    sequence += MaskLongNumbers(call.name()) + "\n";
   }
   return sequence;
 }
 
 /// Repeats the run until it reaches the point. A point that the command reaches only in some runs is skipped.
-CrashRun RunToPoint(const RunOptions& options, CrashPoint point, bool only_cuts,
+CrashRun RunToPoint(const RunOptions& options, const CrashPoint& point, bool is_variant,
                     const std::string& folder) {
-  const api::CallKind kind = RowOf(point.fault).kind;
   std::set<std::string> sequences;
   for (int tries = 1;; ++tries) {
-    CrashRun run = RunWithFault(options, point, only_cuts, folder);
-    if (point.first_run == nullptr || run.code != Code::kOk || run.setup_exit_code != 0 ||
-        run.calls.empty() || Judge(options, point.fault, run) != Verdict::kNotReached) {
+    CrashRun run = RunWithFault(options, point, is_variant, folder);
+    if (point.baseline == nullptr || run.code() != 0 || run.setup_exit_code() != 0 ||
+        run.calls().empty() || Judge(options, run) != Verdict::kNotReached ||
+        run.exit_code() != 0 || run.check_exit_code() != 0) {
       return run;
     }
-    const bool has_failed = run.exit_code != 0 || run.check_exit_code != 0;
     sequences.insert(SequenceOfCalls(run));
-    if (has_failed || tries == kTriesToReachAPoint) {
-      // If these runs are equal, and lack a write that no conflict explains, files have leaked between runs.
-      if (!has_failed && (kind != api::CallKind::kWrite || point.first_run->has_failed_write ||
-                          sequences.size() > 1)) {
-        run.skipped = "the command makes this call only in some runs";
+    if (tries == kTriesToReachAPoint) {
+      // If these runs are equal, and lack a write that neither a conflict nor the timer of a service explains,
+      // files have leaked between runs.
+      if (point.kind != crashtest::WRITE || point.baseline->has_failed_write ||
+          sequences.size() > 1 || !options.services.empty()) {
+        run.set_skipped("the application makes this call only in some runs");
       }
       return run;
-    }
-    if (std::ranges::any_of(run.calls, [&](const LoggedCall& call) {
-          return call.kind == kind && call.number == point.number &&
-                 !point.first_run->identities.contains(api::IdentityOf(call.name));
-        })) {
-      point.identity.clear();  // Its key differs in each run, so only the number can name the call.
     }
   }
 }
 
 CrashRun TestPoint(const RunOptions& options, const CrashPoint& point, const std::string& folder) {
-  CrashRun crashed = RunToPoint(options, point, /*only_cuts=*/false, folder);
-  if (point.fault != Fault::kAfter || crashed.code != Code::kOk ||
-      Judge(options, point.fault, crashed) != Verdict::kPassed) {
-    return crashed;
+  CrashRun first = RunToPoint(options, point, /*is_variant=*/false, folder);
+  if (!first.needs_variant() || first.code() != 0 ||
+      (first.skipped().empty() && Judge(options, first) != Verdict::kPassed)) {
+    return first;
   }
-  // A client that retries without a pause gives up while the node restarts, but gets through after a cut.
-  CrashRun cut = RunToPoint(options, point, /*only_cuts=*/true, folder);
-  cut.took += crashed.took;
-  return cut;
+  CrashRun variant = RunToPoint(options, point, /*is_variant=*/true, folder);
+  variant.set_took(variant.took() + first.took());
+  return variant;
 }
 
 }  // namespace
 
 std::string PointRunner::FolderOf(const CrashPoint& point) const {
-  return point.number == 0 ? root_ + "/no-crash"
-                           : fmt::format("{}/{}-{}", root_, point.number, RowOf(point.fault).name);
+  const FaultRow& row = RowOf(point.fault);
+  return point.number == 0
+             ? root_ + "/no-crash"
+             : fmt::format("{}/{}{}-{}", root_,
+                           point.kind == row.kinds.front() ? "" : NameOf(point.kind) + "-",
+                           point.number, row.name);
 }
 
 int PointRunner::StartWorker(const CrashPoint& point) const {
@@ -90,7 +86,7 @@ int PointRunner::StartWorker(const CrashPoint& point) const {
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (::getppid() == parent) {
       const std::string folder = FolderOf(point);
-      const std::string result = api::EncodeFields(TestPoint(*options_, point, folder));
+      const std::string result = TestPoint(*options_, point, folder).SerializeAsString();
       std::ofstream(folder + kResultFile) << result;
     }
     ::_exit(0);
@@ -102,9 +98,10 @@ CrashRun PointRunner::TakeResult(const CrashPoint& point) const {
   const std::string path = FolderOf(point) + kResultFile;
   std::ifstream file(path);
   CrashRun run;
-  if (!api::DecodeFields(std::string(std::istreambuf_iterator<char>(file), {}), &run)) {
-    run.code = Code::kOther;
-    run.message = "a run left no result; check the free space of $TMPDIR";
+  // A message that is cut between two fields parses, but lacks its last one.
+  if (!run.ParseFromIstream(&file) || run.took() == 0) {
+    run.set_code(static_cast<std::uint32_t>(Code::kOther));
+    run.set_message("a run left no result; check the free space of $TMPDIR");
   }
   ::unlink(path.c_str());
   return run;

@@ -1,15 +1,17 @@
 #include "cli/crashtest/test_cluster.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
-#include <algorithm>
 #include <cstdlib>
 #include <utility>
 
 #include "api/compaction.h"
 #include "api/transaction_format.h"
+#include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "cli/admin/wait_conditions.h"
+#include "cli/crashtest/etcd_forwarder.h"
 #include "cli/dev/dev_file.h"
 #include "cli/server/server.h"
 #include "client/admin.h"
@@ -20,6 +22,7 @@ namespace {
 
 constexpr NodeId kTestNode = 1;
 constexpr Micros kTestNodeTimeout = 60 * kSecond;
+constexpr int kPortsForTheApplication = 8;
 
 Result<config::Cluster> WriteTestClusterFile(const std::string& path, std::uint16_t etcd_port,
                                              HeldPorts* ports) {
@@ -41,7 +44,8 @@ Result<config::Cluster> WriteTestClusterFile(const std::string& path, std::uint1
 }
 
 /// Directs the command's clients to this cluster, and removes credentials that are meant for another.
-void ExportTestCluster(const config::Cluster& cluster, bool has_fixed_port) {
+void ExportTestCluster(const config::Cluster& cluster, const std::vector<std::uint16_t>& more_ports,
+                       bool has_fixed_port) {
   for (const char* name :
        {"CAIRN_KEY", "CAIRN_CLUSTER_KEY", "ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY",
         "ETCDCTL_USER", "ETCDCTL_PASSWORD", "ETCDCTL_DISCOVERY_SRV", "ETCDCTL_ENDPOINTS"}) {
@@ -51,9 +55,15 @@ void ExportTestCluster(const config::Cluster& cluster, bool has_fixed_port) {
   const std::string host = "http://" + node.host + ":";
   ::setenv("CAIRN_CONFIG", cluster.path.c_str(), 1);
   ::setenv("CAIRN_HTTP_URL", (host + std::to_string(node.http_port)).c_str(), 1);
-  // etcdctl refuses this variable beside --endpoints.
-  if (!has_fixed_port) {
-    ::setenv("ETCDCTL_ENDPOINTS", (host + std::to_string(node.etcd_port)).c_str(), 1);
+  std::string urls = host + std::to_string(node.etcd_port);
+  std::string addresses = fmt::format("{}:{}", node.host, node.etcd_port);
+  for (const std::uint16_t port : more_ports) {
+    urls += "," + host + std::to_string(port);
+    addresses += fmt::format(",{}:{}", node.host, port);
+  }
+  ::setenv("CAIRN_ETCD_HOSTS", addresses.c_str(), 1);
+  if (!has_fixed_port) {  // etcdctl refuses this variable beside --endpoints.
+    ::setenv("ETCDCTL_ENDPOINTS", urls.c_str(), 1);
   }
 }
 
@@ -70,15 +80,28 @@ TestCluster::~TestCluster() {
   }
 }
 
-Status TestCluster::Start(const std::string& folder, std::uint16_t etcd_port) {
+Status TestCluster::Start(const std::string& folder, std::uint16_t etcd_port, int endpoints) {
   const Result<config::Cluster> file =
       WriteTestClusterFile(folder + "/cluster.toml", etcd_port, &ports_);
   if (!file.ok()) {
     return file.status();
   }
-  ExportTestCluster(file.value(), etcd_port != 0);
+  std::vector<std::uint16_t> more_ports;
+  for (int i = 1; i < kPortsForTheApplication + endpoints; ++i) {
+    const Result<std::uint16_t> port = ports_.Choose();
+    CAIRN_RETURN_IF_ERROR(port.status());
+    if (i <= kPortsForTheApplication) {
+      ::setenv(fmt::format("CAIRN_PORT_{}", i).c_str(), std::to_string(port.value()).c_str(), 1);
+    } else {
+      more_ports.push_back(port.value());
+    }
+  }
+  ExportTestCluster(file.value(), more_ports, etcd_port != 0);
+  CAIRN_RETURN_IF_ERROR(
+      ExportEtcdForwarder(folder, more_ports.empty() ? file->nodes.front().etcd_port : 0));
   node_log_.open(folder + "/node.log");
-  nodes_.emplace(file->path, std::vector{kCrashTestNode + std::string("=1")},
+  nodes_.emplace(file->path,
+                 std::vector{fmt::format("{}={}", kCrashTestNode, fmt::join(more_ports, " "))},
                  [this](NodeId, const std::string& line) { WriteToNodeLog(line); });
   client_.emplace(file.value(), client::Options{.timeout = kTestNodeTimeout},
                   client::RealEnvironment(file.value()));
@@ -96,10 +119,6 @@ Status TestCluster::StartNode() {
   const Status ready = started.ok()
                            ? Await(&*client_, {.signs = true}, kTestNodeTimeout, node_runs).status
                            : started;
-  if (ready.code() == Code::kFull) {
-    return Status::Other(ready.message() +
-                         " in $TMPDIR; free some, or name another directory there");
-  }
   return ready.ok() ? Poll() : ready;
 }
 
@@ -114,18 +133,22 @@ Status TestCluster::Poll() {
   const Micros deadline = system::MonotonicNow() + kTestNodeTimeout;
   for (;;) {
     const api::FaultCall call{.kind = api::FaultCall::Kind::kIntercept,
-                              .interception = api::EncodeFields(plan)};
+                              .interception = plan.SerializeAsString()};
     client_->SetTimeout(kSecond);
     const auto reply = client::Expect<api::FaultDone>(client_->Ask(kTestNode, call, true));
     client_->SetTimeout(kTestNodeTimeout);
-    api::InterceptedCalls calls;
-    if (reply.ok() && api::DecodeFields(reply->calls, &calls)) {
-      plan.received += calls.records.size();
-      has_watch_ = calls.has_watch;
-      for (api::CallRecord& record : calls.records) {
-        Log(std::move(record));
+    crashtest::InterceptedCalls calls;
+    if (reply.ok() && calls.ParseFromString(reply->calls)) {
+      plan.set_received(plan.received() + static_cast<std::uint64_t>(calls.records_size()));
+      watch_ports_ = calls.watch_ports();
+      for (CallRecord& record : *calls.mutable_records()) {
+        const CallRecord* const added = log_->Add(std::move(record));
+        if (added != nullptr && added->number() != 0) {
+          WriteToNodeLog(fmt::format("client {} {}: {}", NameOf(added->kind()), added->number(),
+                                     added->name()));
+        }
       }
-      if (!calls.has_more) {
+      if (!calls.has_more()) {
         return Status::Ok();
       }
     } else if (Status runs = CheckNodeRuns(); !runs.ok()) {
@@ -136,43 +159,12 @@ Status TestCluster::Poll() {
   }
 }
 
-void TestCluster::Log(api::CallRecord record) {
-  if (record.id <= last_id_) {
-    if (const auto open = open_calls_.extract(record.id)) {
-      calls_[open.mapped()].outcome = std::move(record.outcome);
-      calls_[open.mapped()].has_failed = record.has_failed;
-    }
-    return;
-  }
-  last_id_ = record.id;
-  // A restarted node does not recognize the retransmission of a write.
-  if (!is_logging_ || (record.request != 0 && !requests_.insert(record.request).second)) {
-    return;
-  }
-  const std::uint32_t number = ++counts_.at(static_cast<std::size_t>(record.kind));
-  if (record.kind == api::CallKind::kWrite) {
-    WriteToNodeLog(fmt::format("client write {}: {}", number, record.name));
-  }
-  if (record.outcome.empty()) {
-    open_calls_[record.id] = calls_.size();
-  }
-  breakpoint_ = record.is_breakpoint ? calls_.size() : breakpoint_;
-  calls_.push_back({std::move(record), number, is_marked});
-}
-
-void TestCluster::ResetLog(bool is_logging) {
-  is_logging_ = is_logging;
-  calls_.clear();
-  open_calls_.clear();
-}
-
-void TestCluster::AddNote(std::string text) { calls_.push_back({{.outcome = std::move(text)}}); }
-
 Status TestCluster::Crash() {
   nodes_->End(kTestNode, SIGKILL);
-  plan = {.prefix = plan.prefix};
-  last_id_ = 0;
-  open_calls_.clear();
+  const std::string prefix = plan.prefix();
+  plan.Clear();
+  plan.set_prefix(prefix);
+  log_->NoteRestart();
   return StartNode();
 }
 
@@ -195,12 +187,9 @@ Status TestCluster::Revoke(api::LeaseId lease) {
   return revoked.code == Code::kNoLease ? Status::Ok() : StatusOfAction(revoked);
 }
 
-Status TestCluster::Compact() {
+Status TestCluster::Compact(bool has_etcd_watch) {
   // A watch of etcd's API can still resume at the compacted revision, so the store must advance by two. No read
   // sees the key. Native watches would see it, because they survive a compaction.
-  const bool has_etcd_watch = std::ranges::any_of(calls_, [](const LoggedCall& call) {
-    return call.kind == api::CallKind::kWatch && !call.is_native;
-  });
   const std::string key = "cairn-crashtest";
   const std::string advance =
       api::EncodeTransaction({.then = {api::TxnPut{.key = key}, api::TxnDelete{.keys = {key}}}});
@@ -210,10 +199,21 @@ Status TestCluster::Compact() {
   }
   const Revision revision = result.revision;
   result = result.ok() ? client_->Do({Op::kCompact, {}, api::EncodeCompaction(revision)}) : result;
-  AddNote(fmt::format("the test {}compacts the history to revision {}",
-                      has_etcd_watch ? "adds two revisions, and " : "", revision));
+  log_->AddNote(fmt::format("the test {}compacts the history to revision {}",
+                            has_etcd_watch ? "adds two revisions, and " : "", revision));
   // The command itself may have compacted further.
   return result.code == Code::kCompacted ? Status::Ok() : StatusOfAction(result);
+}
+
+Status TestCluster::ApplyLate(const CallRecord& call) {
+  const crashtest::Write& write = call.dropped();
+  const client::OperationResult result =
+      client_->Do({static_cast<Op>(write.op()), write.key(), write.value()});
+  log_->AddNote(fmt::format(
+      "write {} arrives late: {}", call.number(),
+      result.ok() ? fmt::format("applied at revision {}", result.revision) : result.message));
+  const bool is_decided = result.code != Code::kUnavailable && result.code != Code::kUnknownOutcome;
+  return is_decided ? Status::Ok() : StatusOfAction(result);
 }
 
 }  // namespace cairn::cli

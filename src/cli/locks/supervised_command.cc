@@ -74,14 +74,14 @@ void AwaitChild() {
   ::sigtimedwait(&child_ends, nullptr, &kSupervisorLooks);
 }
 
-/// Returns when none is left.
-void EndDescendants(Micros kill_at) {
+/// Returns when none is left. They get SIGKILL at `kill_at`, or once `must_kill` is set.
+void EndDescendants(Micros kill_at, const std::atomic<bool>& must_kill) {
   SignalDescendants(SIGTERM);
   for (pid_t ended = 0; (ended = ::waitpid(-1, nullptr, WNOHANG)) >= 0;) {
     if (ended > 0) {
       continue;
     }
-    if (system::MonotonicNow() >= kill_at) {
+    if (system::MonotonicNow() >= kill_at || must_kill) {
       SignalDescendants(SIGKILL);
     }
     AwaitChild();
@@ -178,7 +178,7 @@ int SupervisedCommand::Supervise(pid_t parent, pid_t command) const {
     if (overdue() || ended == std::abs(command)) {
       // A command that ends by itself may leave a daemon on purpose.
       if (is_unattended_ || overdue() || interruption() != 0 || WIFSIGNALED(status)) {
-        EndDescendants(std::min(now, deadline) + grace_);
+        EndDescendants(std::min(now, deadline) + grace_, shared_->must_kill);
       }
       return ExitCodeOf(status);
     }
@@ -219,9 +219,10 @@ std::optional<int> SupervisedCommand::TakeExitCode() const {
     return std::nullopt;
   }
   if (WIFSIGNALED(status)) {
-    EndDescendants(0);
+    EndDescendants(0, shared_->must_kill);
   } else if (interruption() != 0) {  // The command may have ended before the supervisor knew that.
-    EndDescendants(std::min<Micros>(system::MonotonicNow(), shared_->deadline) + grace_);
+    EndDescendants(std::min<Micros>(system::MonotonicNow(), shared_->deadline) + grace_,
+                   shared_->must_kill);
   }
   return ExitCodeOf(status);
 }

@@ -12,6 +12,8 @@
 #include <cstdio>
 #include <cstdlib>
 #include <iostream>
+#include <iterator>
+#include <sstream>
 #include <thread>
 #include <utility>
 
@@ -220,6 +222,15 @@ class SignalsDuringStart {
 std::uint16_t DevPort() {
   const char* const port = std::getenv(kDevPort);
   return port == nullptr ? 0 : static_cast<std::uint16_t>(std::strtoul(port, nullptr, 10));
+}
+
+std::optional<std::vector<std::uint16_t>> CrashTestPorts() {
+  const char* const variable = std::getenv(kCrashTestNode);
+  if (variable == nullptr) {
+    return std::nullopt;
+  }
+  std::istringstream ports(variable);
+  return std::vector(std::istream_iterator<std::uint16_t>(ports), {});
 }
 
 std::string DevListen() {
@@ -473,7 +484,7 @@ int RunServer(const ServerCommand& command) {
                                 .changed = NoteState,
                                 .dev_port = DevPort(),
                                 .dev_listen = DevListen(),
-                                .is_crash_test = std::getenv(kCrashTestNode) != nullptr,
+                                .crash_test_ports = CrashTestPorts(),
                                 .forms = command.forms,
                                 .checkpoint_bytes = command.checkpoint_bytes,
                                 .archive = command.archive});

@@ -28,6 +28,7 @@ inline constexpr char kDevPort[] = "CAIRN_DEV_PORT";
 /// The variable by which it passes on its --listen, which applies to their HTTP and etcd ports.
 inline constexpr char kDevListen[] = "CAIRN_DEV_LISTEN";
 /// The variable by which `cairn crashtest` makes its node record the calls of clients from the start.
+/// Its value lists further etcd ports, with spaces between them.
 inline constexpr char kCrashTestNode[] = "CAIRN_DEV_CRASHTEST";
 
 /// Serves until SIGTERM, SIGINT or the console's `e`. The end of standard input ends only the

@@ -44,8 +44,9 @@ struct NodeFacts {
   /// Since when it gets no changes, for that reason or because its disk is full; 0: it gets them.
   Micros stalled_since = 0;
   /// A crash test may hold any call. So calls do not time out, and each new watch is announced to the node
-  /// (api/interception.h).
+  /// (node/faults/interceptor.h).
   bool is_intercepted = false;
+  bool is_frozen = false;  ///< A crash test has stopped the port's thread.
 
   friend bool operator==(const NodeFacts&, const NodeFacts&) = default;
 };

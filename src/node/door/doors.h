@@ -48,6 +48,9 @@ class Doors : public Door {
   [[nodiscard]] std::uint64_t dropped() const override;
   [[nodiscard]] std::uint64_t unsent() const override;
 
+ protected:
+  [[nodiscard]] const std::vector<std::unique_ptr<Door>>& doors() const { return doors_; }
+
  private:
   std::vector<std::unique_ptr<Door>> doors_;
   int any_;                     // an epoll descriptor

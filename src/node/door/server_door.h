@@ -2,6 +2,7 @@
 // The base of a door that serves a port over HTTP: a bridge to the node, a runner of ops, and a server, all
 // on one loop.
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -30,6 +31,7 @@ class ServerDoor : public Bridge {
     if (facts.leaving && !std::exchange(drains_, true)) {
       server_->Drain();
     }
+    SetFrozen(facts.is_frozen);
   }
   void CutClients(std::span<const std::uint64_t> /*spared*/) override {
     server_->CloseConnections();
@@ -49,12 +51,22 @@ class ServerDoor : public Bridge {
   }
   /// Ends all exchanges and the loop; the derived destructor calls it first.
   void Close() {
+    SetFrozen(false);
     server_->Stop();
     loop().Stop();
   }
   [[nodiscard]] Runner* runner() { return &runner_; }
 
  private:
+  void SetFrozen(bool is_frozen) {
+    if (is_frozen != is_frozen_) {
+      is_frozen_ = is_frozen;
+      is_frozen_.notify_one();
+      loop().Post([this] { is_frozen_.wait(true); });
+    }
+  }
+
+  std::atomic<bool> is_frozen_ = false;
   Runner runner_{this};
   std::unique_ptr<net::http::Server> server_;
   bool drains_ = false;

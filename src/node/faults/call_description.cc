@@ -12,9 +12,20 @@
 namespace cairn::node {
 namespace {
 
-using api::CallKind;
+using crashtest::CallKind;
+using crashtest::CallRecord;
 
+/// A name tells calls apart, so it has more of a key than messages do.
+std::string KeyInName(const std::string& key) { return text::Quote(key, 256); }
 std::string ValueText(const std::string& value) { return text::Quote(value, 24); }
+
+CallRecord NewRecord(CallKind kind, const std::string& name, const std::string& detail = "") {
+  CallRecord record;
+  record.set_kind(kind);
+  record.set_name(name);
+  record.set_detail(detail);
+  return record;
+}
 
 bool Touches(const api::KeySpan& keys, const std::string& prefix) {
   const std::string end = ops::EndOf(keys);
@@ -22,93 +33,85 @@ bool Touches(const api::KeySpan& keys, const std::string& prefix) {
   return (end.empty() || prefix < end) && (prefix_end.empty() || keys.from < prefix_end);
 }
 
-/// Names the first put or delete of the transaction, or its first get if `is_read`.
-api::CallRecord DescribeTransaction(const std::string& encoded, bool is_read,
-                                    const std::string& prefix) {
+/// Names the first put or delete of the transaction, or its first get if `kind` is READ.
+CallRecord DescribeTransaction(const std::string& encoded, CallKind kind,
+                               const std::string& prefix) {
   const Result<api::Transaction> transaction = api::DecodeTransaction(encoded);
   if (!transaction.ok()) {
     return {};
   }
-  api::CallRecord record{.kind = is_read ? CallKind::kRead : CallKind::kWrite};
-  record.touches_prefix = std::ranges::any_of(
+  CallRecord record = NewRecord(kind, "");
+  bool touches_prefix = std::ranges::any_of(
       transaction->compares, [&](const api::Compare& each) { return Touches(each.keys, prefix); });
+  // A put with a lease, for example, is stored as a transaction of one operation.
+  const std::string lead =
+      !transaction->compares.empty() || transaction->then.size() != 1 ? "txn with " : "";
   const auto note = [&](const char* action, const api::KeySpan& keys, const std::string& detail) {
-    record.touches_prefix = record.touches_prefix || Touches(keys, prefix);
-    if (record.name.empty() && action != nullptr) {
-      record.name = action + text::Quote(keys.from);
-      record.detail = detail;
+    touches_prefix = touches_prefix || Touches(keys, prefix);
+    if (record.name().empty() && action != nullptr) {
+      record.set_name(lead + action + KeyInName(keys.from));
+      record.set_detail(detail);
     }
   };
   (void)api::AnyOperation(transaction.value(), [&](const api::TxnOperation& operation) {
     if (const auto* put = std::get_if<api::TxnPut>(&operation)) {
-      note("put ", {put->key}, " = " + ValueText(put->value));
+      note("put ", {put->key},
+           " = " + ValueText(put->value) +
+               (put->lease == 0 ? "" : fmt::format(", lease {:x}", put->lease)));
+      if (put->lease != 0 && put->key.starts_with(prefix)) {
+        record.set_attached_lease(put->lease);
+      }
     } else if (const auto* del = std::get_if<api::TxnDelete>(&operation)) {
       note("del ", del->keys, del->keys.to ? ", a range" : "");
     } else if (const auto* get = std::get_if<api::TxnGet>(&operation)) {
-      note(is_read ? "get " : nullptr, get->keys, "");
+      note(kind == crashtest::READ ? "get " : nullptr, get->keys, "");
     }
     return false;
   });
-  // A put with a lease, for example, is stored as a transaction of one operation.
-  if (!record.name.empty() && (!transaction->compares.empty() || transaction->then.size() != 1)) {
-    record.name.insert(0, "txn with ");
-  }
+  record.set_is_outside_prefix(!touches_prefix);
   return record;
 }
 
-/// Returns true if the transaction compares nothing, and only gets keys at the present revision.
-bool HasOnlyPlainGets(const std::string& encoded) {
-  const Result<api::Transaction> transaction = api::DecodeTransaction(encoded);
-  return transaction.ok() && transaction->compares.empty() &&
-         std::ranges::all_of(transaction->then, [](const api::TxnOperation& operation) {
-           const auto* const get = std::get_if<api::TxnGet>(&operation);
-           return get != nullptr && get->revision == 0;
-         });
+/// Returns true if the call asks only for the store's revision.
+bool IsRevisionCall(const api::RangeCall& range) {
+  return range.count_only && !range.to.empty() && range.from == range.to;
 }
 
-api::CallRecord DescribeRange(const api::RangeCall& range, bool is_native,
-                              const std::string& prefix) {
+CallRecord DescribeRange(const api::RangeCall& range, bool is_native, const std::string& prefix) {
+  const char* const consistency = range.stale ? ", serializable" : "";
   if (!range.transaction.empty()) {
-    api::CallRecord read = DescribeTransaction(range.transaction, /*is_read=*/true, prefix);
-    read.detail = range.stale ? ", serializable" : "";
-    read.may_be_stale = range.stale && !is_native && HasOnlyPlainGets(range.transaction);
+    CallRecord read = DescribeTransaction(range.transaction, crashtest::READ, prefix);
+    read.set_detail(consistency);
     return read;
   }
-  const bool is_revision_call = range.count_only && !range.to.empty() && range.from == range.to;
-  const api::KeySpan keys{range.from, is_revision_call ? std::nullopt : std::optional(range.to)};
-  const auto record = [&](CallKind kind, const char* action, std::string detail) {
-    return api::CallRecord{.kind = kind,
-                           .name = action + text::Quote(range.from),
-                           .detail = std::move(detail),
-                           .touches_prefix = Touches(keys, prefix)};
+  const auto record = [&](CallKind kind, const char* action, const std::string& detail) {
+    CallRecord described = NewRecord(kind, action + KeyInName(range.from), detail);
+    described.set_is_outside_prefix(!Touches(
+        {range.from, IsRevisionCall(range) ? std::nullopt : std::optional(range.to)}, prefix));
+    return described;
   };
   const auto watch = [&](Revision first) {
-    return record(CallKind::kWatch, "watch ",
+    return record(crashtest::WATCH, "watch ",
                   first == 0 ? " from now" : fmt::format(" from revision {}", first));
   };
   if (range.view == api::View::kChanges) {
     return range.count_only && !is_native ? watch(range.revision)
            : is_native && !range.goes_on  ? watch(range.revision + 1)
-                                          : record(CallKind::kNote, "watch ", "");
+                                          : record(crashtest::NOTE, "watch ", "");
   }
   // cairn's own client starts a watch from now by asking for the revision.
-  if (is_revision_call) {
-    return is_native ? watch(0) : api::CallRecord{};
+  if (IsRevisionCall(range)) {
+    return is_native ? watch(0) : CallRecord();
   }
   if (range.view == api::View::kAt && range.goes_on) {
     return {};
   }
   if (range.view == api::View::kVersions) {
-    return record(CallKind::kRead, "history ", "");
+    return record(crashtest::READ, "history ", "");
   }
-  const bool is_present = range.view == api::View::kPresent;
-  api::CallRecord read =
-      record(CallKind::kRead, range.to == api::KeyAfter(range.from) ? "get " : "list ",
-             range.view == api::View::kAt ? fmt::format(" at revision {}", range.revision)
-             : range.stale                ? ", serializable"
-                                          : "");
-  read.may_be_stale = is_present && range.stale;
-  return read;
+  return record(
+      crashtest::READ, range.to == api::KeyAfter(range.from) ? "get " : "list ",
+      range.view == api::View::kAt ? fmt::format(" at revision {}", range.revision) : consistency);
 }
 
 std::string DescribeEntries(const std::vector<api::Entry>& entries, std::uint64_t count) {
@@ -128,30 +131,70 @@ std::string DescribeEvents(const std::vector<api::Entry>& events) {
                      events.size() > 1 ? fmt::format(", and {} more", events.size() - 1) : "");
 }
 
+std::string OutcomeOf(CallKind kind, const api::ReplyBody& reply) {
+  if (const auto* part = std::get_if<api::RangePart>(&reply)) {
+    if (kind == crashtest::READ) {
+      const auto count = std::max<std::uint64_t>(part->count, part->entries.size());
+      return fmt::format("{} at revision {}", DescribeEntries(part->entries, count),
+                         part->revision);
+    }
+    return kind == crashtest::WATCH && part->entries.empty()
+               ? fmt::format("created at revision {}", part->revision)
+               : DescribeEvents(part->entries);
+  }
+  const auto& answer = std::get<api::Answer>(reply);
+  if (kind == crashtest::WRITE && answer.code == Code::kUnknownOutcome) {
+    return "dropped, because its client had given up";  // One node loses track of no other write.
+  }
+  if (answer.code != Code::kOk) {
+    std::string name(CodeName(answer.code));
+    std::ranges::replace(name, '_', ' ');
+    return name;
+  }
+  if (kind == crashtest::KEEP_ALIVE) {
+    return answer.value.empty() ? "no lease" : "renewed";
+  }
+  if (kind == crashtest::WRITE) {
+    return fmt::format("applied at revision {}", answer.revision);
+  }
+  const Result<api::TxnResult> result = api::DecodeResult(answer.value);
+  return result.ok() && !result->parts.empty()
+             ? DescribeEntries(result->parts[0].entries, result->parts[0].count)
+             : ValueText(answer.value);
+}
+
 }  // namespace
 
-api::CallRecord DescribeWrite(const Request& request, const std::string& prefix) {
+CallRecord DescribeWrite(const Request& request, const std::string& prefix) {
   const api::OperationRow* row = api::FindOperation(request.op);
   if (row == nullptr || !row->of_clients || request.client == 0) {
     return {};
   }
-  api::CallRecord record{.kind = CallKind::kWrite, .name = api::NameOf(request.op)};
+  CallRecord record = NewRecord(crashtest::WRITE, api::NameOf(request.op));
   if (api::IsTransaction(request.op)) {
-    record = DescribeTransaction(request.value, /*is_read=*/false, prefix);
+    record = DescribeTransaction(request.value, crashtest::WRITE, prefix);
   } else if (row->has_key) {
-    record.name += " " + text::Quote(request.key);
-    record.detail = row->has_value ? " = " + ValueText(request.value) : "";
-    record.touches_prefix = request.key.starts_with(prefix);
+    record.set_name(record.name() + " " + KeyInName(request.key));
+    record.set_detail(row->has_value ? " = " + ValueText(request.value) : "");
+    record.set_is_outside_prefix(!request.key.starts_with(prefix));
   } else {
-    const auto grant = request.op == Op::kLease ? api::DecodeGrant(request.value) : std::nullopt;
-    record.detail = grant ? fmt::format(" for {} s", grant->seconds) : "";
-    record.touches_prefix = prefix.empty();
+    record.set_is_outside_prefix(!prefix.empty());
   }
-  record.request = request.client + request.sequence;  // Client ids are random 64-bit numbers.
+  if (const auto grant =
+          request.op == Op::kLease ? api::DecodeGrant(request.value) : std::nullopt) {
+    record.set_lease(grant->id);
+    record.set_detail(fmt::format(" {:x} for {} s", grant->id, grant->seconds));
+  }
+  if (const auto end =
+          request.op == Op::kRevoke ? api::DecodeRevoke(request.value) : std::nullopt) {
+    record.set_lease(end->id);
+    record.set_detail(fmt::format(" {:x}", end->id));
+  }
+  record.set_request(request.client + request.sequence);  // Client ids are random 64-bit numbers.
   return record;
 }
 
-api::CallRecord DescribeCall(const api::CallBody& call, bool is_native, const std::string& prefix) {
+CallRecord DescribeCall(const api::CallBody& call, bool is_native, const std::string& prefix) {
   if (const auto* write = std::get_if<api::Write>(&call)) {
     return DescribeWrite(write->request, prefix);
   }
@@ -162,37 +205,51 @@ api::CallRecord DescribeCall(const api::CallBody& call, bool is_native, const st
     return DescribeRange({.from = read->key, .to = api::KeyAfter(read->key), .stale = true},
                          is_native, prefix);
   }
+  if (const auto* lease = std::get_if<api::LeaseCall>(&call); lease != nullptr && lease->renew) {
+    CallRecord record =
+        NewRecord(crashtest::KEEP_ALIVE, "keep-alive", fmt::format(" {:x}", lease->id));
+    record.set_lease(lease->id);
+    return record;
+  }
   const auto* range = std::get_if<api::RangeCall>(&call);
-  return range != nullptr ? DescribeRange(*range, is_native, prefix) : api::CallRecord{};
+  return range != nullptr ? DescribeRange(*range, is_native, prefix) : CallRecord();
 }
 
-std::string DescribeReply(CallKind kind, const api::ReplyBody& reply) {
-  if (const auto* part = std::get_if<api::RangePart>(&reply)) {
-    if (kind == CallKind::kRead) {
-      const auto count = std::max<std::uint64_t>(part->count, part->entries.size());
-      return fmt::format("{} at revision {}", DescribeEntries(part->entries, count),
-                         part->revision);
+std::vector<api::KeySpan> KeysOfSerializableRead(const api::CallBody& call, bool is_native) {
+  if (const auto* read = std::get_if<api::StaleRead>(&call)) {
+    return {api::KeySpan{read->key}};
+  }
+  const auto* const range = std::get_if<api::RangeCall>(&call);
+  if (range == nullptr || !range->stale || range->view != api::View::kPresent ||
+      IsRevisionCall(*range)) {
+    return {};
+  }
+  if (range->transaction.empty()) {
+    return {api::KeySpan{range->from, range->to}};
+  }
+  const Result<api::Transaction> transaction = api::DecodeTransaction(range->transaction);
+  if (is_native || !transaction.ok() || !transaction->compares.empty()) {
+    return {};
+  }
+  std::vector<api::KeySpan> keys;
+  for (const api::TxnOperation& operation : transaction->then) {
+    const auto* const get = std::get_if<api::TxnGet>(&operation);
+    if (get == nullptr || get->revision != 0) {
+      return {};
     }
-    return kind == CallKind::kWatch && part->entries.empty()
-               ? fmt::format("created at revision {}", part->revision)
-               : DescribeEvents(part->entries);
+    keys.push_back(get->keys);
   }
-  const auto& answer = std::get<api::Answer>(reply);
-  if (kind == CallKind::kWrite && answer.code == Code::kUnknownOutcome) {
-    return "dropped, because its client had given up";  // One node loses track of no other write.
+  return keys;
+}
+
+void DescribeReply(const api::ReplyBody& reply, CallRecord* record) {
+  const auto* const answer = std::get_if<api::Answer>(&reply);
+  record->set_has_failed(answer != nullptr &&
+                         (answer->code != Code::kOk ||
+                          (record->kind() == crashtest::KEEP_ALIVE && answer->value.empty())));
+  if (record->outcome().empty()) {
+    record->set_outcome(OutcomeOf(record->kind(), reply));
   }
-  if (answer.code != Code::kOk) {
-    std::string name(CodeName(answer.code));
-    std::ranges::replace(name, '_', ' ');
-    return name;
-  }
-  if (kind == CallKind::kWrite) {
-    return fmt::format("applied at revision {}", answer.revision);
-  }
-  const Result<api::TxnResult> result = api::DecodeResult(answer.value);
-  return result.ok() && !result->parts.empty()
-             ? DescribeEntries(result->parts[0].entries, result->parts[0].count)
-             : ValueText(answer.value);
 }
 
 }  // namespace cairn::node

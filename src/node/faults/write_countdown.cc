@@ -15,7 +15,7 @@ void WriteCountdown::Count(std::span<const BlockPtr> blocks) {
       if (expired()) {
         return;
       }
-      const std::string write = DescribeWrite(request, "").name;
+      const std::string write = DescribeWrite(request, "").name();
       if (!write.empty() && seen_.emplace(request.client, request.sequence).second) {
         // The log is unsuitable: it may drop a line, or still queue it at the crash.
         const std::string line = fmt::format("client write {}: {}\n", seen_.size(), write);

@@ -19,9 +19,10 @@ constexpr Micros kUnreadableFor = 60'000'000;
 
 }  // namespace
 
-MemoryWatch::MemoryWatch(replica::Replica* replica, DurableState* memory)
+MemoryWatch::MemoryWatch(replica::Replica* replica, DurableState* memory, bool keeps_reserve)
     : replica_(replica),
       memory_(memory),
+      keeps_reserve_(keeps_reserve),
       disk_(memory->directory.path()),
       scrub_(memory->ledger.get(), memory->state.get(), replica->acceptor().log(),
              kScrubRestSeconds, memory->base.get()),
@@ -30,7 +31,9 @@ MemoryWatch::MemoryWatch(replica::Replica* replica, DurableState* memory)
 void MemoryWatch::Look(Micros now, bool plays_full, std::uint64_t kept) {
   const auto say = [](const std::string& line) { spdlog::warn(line); };
   const replica::Room room = disk_.LookForRoom(now, kept);
-  replica_->SetRoom(plays_full ? replica::Room::kReserve : room);
+  replica_->SetRoom(plays_full       ? replica::Room::kReserve
+                    : keeps_reserve_ ? room
+                                     : replica::Room::kFree);
   if (auto complaint = disk_.Complaint(now)) {
     spdlog::warn(*complaint);
     slow_disk_ = std::move(complaint);

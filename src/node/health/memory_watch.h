@@ -16,7 +16,8 @@ namespace cairn::node {
 class MemoryWatch {
  public:
   /// Nothing is owned.
-  MemoryWatch(replica::Replica* replica, DurableState* memory);
+  /// Without `keeps_reserve` the node fills its disk, which suits only data that is thrown away.
+  MemoryWatch(replica::Replica* replica, DurableState* memory, bool keeps_reserve);
 
   /// Once a tick: checks the disk, the scrub, and what the replica has learned about its own
   /// memory. `plays_full`: a stop (faults/stops.h) says that the disk is full. `kept`: Checkpointer::RoomToKeep.
@@ -52,6 +53,7 @@ class MemoryWatch {
 
   replica::Replica* replica_;
   DurableState* memory_;
+  bool keeps_reserve_;
   DiskWatch disk_;
   Scrub scrub_;
   StateMonitor state_;

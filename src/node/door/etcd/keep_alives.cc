@@ -90,7 +90,7 @@ class KeepAliveStream final : public Receiver {
 
   void Ask(KeepAlive* one, Micros timeout) {
     if (channel_->context().needs_leader && port_->IsLeaderless()) {
-      one->outcome = NoLeaderRefusal();
+      one->outcome = port_->RefuseWithoutLeader("keep-alive");
       return;
     }
     // No lease has the id 0, with which a LeaseCall would list all leases.

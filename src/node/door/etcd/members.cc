@@ -62,6 +62,9 @@ void DescribeMember(const Port& port, const api::StatusReport& report, const Mem
       message->add_clienturls(
           UrlOfMember(address.host, address.etcd_port, port.facts.tls.contains(member.id)));
     }
+    for (const std::uint16_t more : port.facts.more_ports) {
+      message->add_clienturls(UrlOfMember(address.host, more, false));
+    }
   }
 }
 

@@ -120,7 +120,7 @@ class MethodCall final : public Receiver {
     job_.emplace(port_, channel_.get(), std::move(response));
     const std::unique_ptr<Message> request = method_->request();
     const Refusal refusal = channel_->context().needs_leader && port_->IsLeaderless()
-                                ? NoLeaderRefusal()
+                                ? port_->RefuseWithoutLeader(CountedName(method_))
                                 : channel_->Parse(incoming, request.get());
     job_->Proceed(refusal.ok() ? method_->serve(&*job_, request.get(), filled) : refusal);
   }

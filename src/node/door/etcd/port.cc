@@ -23,6 +23,19 @@ bool Port::IsLeaderless() const { return HasLasted(bridge().facts().leaderless_s
 
 bool Port::IsStalled() const { return HasLasted(bridge().facts().stalled_since, 3 * kSecond); }
 
+Refusal Port::RefuseWithoutLeader(std::string_view call) const {
+  struct IgnoredReply final : Bridge::Receiver {
+    void Receive(api::ReplyBody&& /*reply*/, std::size_t /*bytes*/) override {}
+  };
+  static IgnoredReply ignored;
+  if (bridge().facts().is_intercepted) {
+    const api::FaultCall report{.kind = api::FaultCall::Kind::kIntercept,
+                                .interception = std::string(call)};
+    (void)bridge().Send(ThisProgram(), report, /*has_room=*/true, &ignored);
+  }
+  return NoLeaderRefusal();
+}
+
 std::uint64_t MemberIdIn(const Hash& cluster, NodeId node, Slot admitted) {
   // The lowest four bits have room for every node.
   return ((NumberAt(cluster, 8) ^ (admitted << 4U)) & ~std::uint64_t{0xF}) | node;

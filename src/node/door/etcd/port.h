@@ -8,6 +8,8 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "base/common/members.h"
 #include "base/system/worker.h"
@@ -15,6 +17,7 @@
 #include "node/door/etcd/call_counts.h"
 #include "node/door/etcd/open_streams.h"
 #include "node/door/etcd/places.h"
+#include "node/door/etcd/refusal.h"
 #include "node/door/etcd/waiters.h"
 #include "node/door/etcd/watches.h"
 #include "node/door/task.h"
@@ -41,6 +44,7 @@ struct Facts {
   std::function<std::uint64_t()> quota = [] { return std::uint64_t{0}; };
   /// A quiet watch with `progress_notify` hears this often how far it has come.
   Micros progress_every = 600 * kSecond;
+  std::vector<std::uint16_t> more_ports = {};  ///< The further etcd ports of a crash test's node.
 };
 
 /// As Port::MemberIdOf. `cluster`: the hash of the genesis block.
@@ -73,6 +77,9 @@ struct Port {
   /// Whether the node has received no changes for longer than an election takes. Open watches and waiting
   /// calls that require a leader then end, so that their clients move to another node.
   [[nodiscard]] bool IsStalled() const;
+  /// Returns the refusal of a call that requires a leader. The engine never sees that call, so in a crash test
+  /// this also reports its name to the test.
+  [[nodiscard]] Refusal RefuseWithoutLeader(std::string_view call) const;
   /// A number that names the member among those of all clusters, also among earlier ones with its id.
   [[nodiscard]] std::uint64_t MemberIdOf(NodeId node, Slot admitted) const;
   /// Fills the header of a response, with the node's present term. `revision`: that of the write, or

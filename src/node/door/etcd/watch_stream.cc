@@ -4,7 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "api/interception.h"
 #include "base/common/limits.h"
 
 namespace cairn::door::etcd {
@@ -128,8 +127,14 @@ bool WatchStream::MayServeNext() {
     return true;
   }
   const auto first = static_cast<Revision>(request.create_request().start_revision());
-  announcement_.reset(new Announcement{ops::Call(api::AnnounceWatch(query.from, query.to, first)),
-                                       Task(port_->runner, channel_->context().caller)});
+  // A crash test recognizes a new watch by this call. The port creates the watch after the reply.
+  const api::RangeCall announcement{.from = query.from,
+                                    .to = query.to,
+                                    .count_only = true,
+                                    .view = api::View::kChanges,
+                                    .revision = first};
+  announcement_.reset(
+      new Announcement{ops::Call(announcement), Task(port_->runner, channel_->context().caller)});
   announcement_->task.Run(&announcement_->call, [this](Task::Event /*end*/) {
     const auto self = shared_from_this();
     announcement_->call.status().ok() ? Advance() : End(ResumableFailure());
@@ -161,7 +166,7 @@ void WatchStream::Serve(const Incoming& incoming) {
 
 void WatchStream::Create(etcdserverpb::WatchCreateRequest* request, Revision now) {
   if (channel_->context().needs_leader && watches_.empty() && port_->IsLeaderless()) {
-    return End(NoLeaderRefusal());
+    return End(port_->RefuseWithoutLeader("a new watch"));
   }
   if (request->watch_id() == 0) {
     while (watches_.contains(next_id_)) {
@@ -244,8 +249,10 @@ void WatchStream::Take(Watch* watch, Task::Event event) {
   watch->task.Stop();
   const std::size_t grant = std::exchange(watch->grant, 0);
   granted_ -= grant;
-  if (channel_->context().needs_leader && port_->IsStalled()) {
-    End(NoLeaderRefusal());
+  const bool is_broken =
+      event == Task::Event::kEnd && watch->op.status().reason() == Reason::kInjectedFault;
+  if (channel_->context().needs_leader && (is_broken || port_->IsStalled())) {
+    End(port_->RefuseWithoutLeader("a stream of watches ends"));
   } else if (event == Task::Event::kEnd) {
     TakeFailure(watch, grant);
   } else if (large_ && large_->watch == watch) {

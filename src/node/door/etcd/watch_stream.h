@@ -55,7 +55,7 @@ class WatchStream final : public Receiver, public std::enable_shared_from_this<W
     bool needs_room = false;
   };
 
-  /// The call that announces a new watch to a crash test (api/interception.h).
+  /// The call that announces a new watch to a crash test (node/faults/interceptor.h).
   struct Announcement {
     ops::Call call;
     Task task;

@@ -1,0 +1,130 @@
+#include "cli/crashtest/application.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <utility>
+
+#include "base/common/return_if_error.h"
+#include "base/system/clock.h"
+#include "cli/dev/background.h"
+#include "cli/locks/end_signal.h"
+
+namespace cairn::cli {
+namespace {
+
+/// Longer than any run.
+constexpr Micros kNoLimit = 7 * 24 * 3600 * kSecond;
+constexpr Micros kRestartPause = kSecond / 2;
+
+}  // namespace
+
+std::string ServiceOutput(std::size_t index) {
+  return "/service" + std::to_string(index + 1) + ".log";
+}
+
+Status Application::Spawn(const std::vector<std::string>& words, const std::string& output,
+                          Micros deadline, Micros grace,
+                          std::optional<SupervisedCommand>* process) const {
+  const storage::FileDescriptor file = OpenDevLog(folder_ + output);
+  if (!file.valid()) {
+    return storage::SystemError("create", folder_ + output, errno);
+  }
+  const auto started = SupervisedCommand::Start(words, deadline, grace, file.get());
+  *process = started.ok() ? std::optional(started.value()) : std::nullopt;
+  return started.status();
+}
+
+Status Application::Start(const std::vector<std::string>& words, const char* output,
+                          Micros deadline) {
+  deadline_ = deadline;
+  return Spawn(words, output, deadline, kSecond, &foreground_);
+}
+
+void Application::SuspendDeadline() {
+  suspended_at_ = system::MonotonicNow();
+  if (foreground_) {
+    foreground_->SetDeadline(suspended_at_ + kNoLimit);
+  }
+}
+
+void Application::ResumeDeadline() {
+  deadline_ += system::MonotonicNow() - suspended_at_;
+  if (foreground_) {
+    foreground_->SetDeadline(deadline_);
+  }
+}
+
+void Application::AddService(const std::string& command, Micros grace) {
+  services_.push_back({command, grace});
+}
+
+void Application::StopServices() {
+  are_services_stopped_ = true;
+  for (const Service& service : services_) {
+    if (service.process) {
+      service.process->SetDeadline(system::MonotonicNow());
+    }
+  }
+}
+
+void Application::Kill() {
+  are_services_stopped_ = true;
+  for (const Service& service : services_) {
+    if (service.process) {
+      service.process->Kill();
+    }
+  }
+  if (services_.empty() && foreground_) {
+    foreground_->Kill();
+  }
+}
+
+void Application::Abort() {
+  const Micros now = system::MonotonicNow();
+  aborted_at_ = aborted_at_.value_or(now);
+  StopServices();
+  if (foreground_) {
+    foreground_->SetDeadline(*aborted_at_);
+  }
+  if (now >= *aborted_at_ + kSecond) {
+    Kill();
+  }
+}
+
+bool Application::has_running_service() const {
+  return std::ranges::any_of(services_,
+                             [](const Service& each) { return each.process.has_value(); });
+}
+
+std::optional<int> Application::Collect(std::optional<SupervisedCommand>* process) {
+  std::optional<int> code;
+  if (*process) {
+    code = (*process)->TakeExitCode();
+    is_interrupted_ = is_interrupted_ || (*process)->interruption() != 0;
+    if (code) {
+      code = (*process)->overdue() ? kNoExitCode : *code;
+      process->reset();
+    }
+  }
+  return code;
+}
+
+Status Application::Poll() {
+  is_interrupted_ = TakeEnd() != 0 || is_interrupted_;
+  exit_code_ = Collect(&foreground_).value_or(exit_code_);
+  const Micros now = system::MonotonicNow();
+  for (std::size_t i = 0; i < services_.size(); ++i) {
+    Service& service = services_[i];
+    if (const std::optional<int> code = Collect(&service.process); code && !are_services_stopped_) {
+      service_exit_ = code;
+      service.starts_at = now + kRestartPause;
+    }
+    if (!service.process && !are_services_stopped_ && now >= service.starts_at) {
+      CAIRN_RETURN_IF_ERROR(Spawn({"sh", "-c", service.command}, ServiceOutput(i), now + kNoLimit,
+                                  service.grace, &service.process));
+    }
+  }
+  return is_interrupted_ ? Status::Other("interrupted") : Status::Ok();
+}
+
+}  // namespace cairn::cli

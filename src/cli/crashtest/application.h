@@ -1,0 +1,80 @@
+#pragma once
+// The user's processes in one run of a crash test: the services, and in the foreground the set-up, the
+// command or the check. A service that exits is started again, as a supervisor would do.
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/common/status.h"
+#include "base/common/types.h"
+#include "cli/locks/supervised_command.h"
+
+namespace cairn::cli {
+
+/// Stands for the exit code of a command that has timed out.
+inline constexpr int kNoExitCode = -1;
+// The files in a run's folder that have the standard output and error of the processes.
+inline constexpr char kSetupOutput[] = "/setup.log";
+inline constexpr char kCommandOutput[] = "/output.log";
+inline constexpr char kCheckOutput[] = "/check.log";
+[[nodiscard]] std::string ServiceOutput(std::size_t index);
+
+/// Requires: CatchEnd.
+class Application {
+ public:
+  explicit Application(std::string folder) : folder_(std::move(folder)) {}
+
+  /// Starts the foreground process, which is ended at `deadline`. Requires: none is running.
+  Status Start(const std::vector<std::string>& words, const char* output, Micros deadline);
+  /// The time in which the deadline is suspended does not count toward it.
+  void SuspendDeadline();
+  void ResumeDeadline();
+  /// Adds a shell command that Poll keeps running. After SIGTERM it has `grace` to end.
+  void AddService(const std::string& command, Micros grace);
+  /// Sends SIGTERM to the services, and restarts them no more.
+  void StopServices();
+  /// Sends SIGKILL to the services, or to the foreground process if there are none. The services stay down
+  /// until RestartServices.
+  void Kill();
+  void RestartServices() { are_services_stopped_ = aborted_at_.has_value(); }
+  /// Ends all processes: with SIGTERM, and a second later with SIGKILL.
+  void Abort();
+
+  /// Collects the processes that have ended, and starts services. Fails after Ctrl-C or a similar signal.
+  Status Poll();
+
+  [[nodiscard]] bool is_running() const { return foreground_.has_value(); }
+  [[nodiscard]] bool has_running_service() const;
+  /// Of the last foreground process.
+  [[nodiscard]] int exit_code() const { return exit_code_; }
+  /// The exit code of the last service that has ended by itself since the last call.
+  [[nodiscard]] std::optional<int> TakeServiceExit() { return std::exchange(service_exit_, {}); }
+
+ private:
+  struct Service {
+    std::string command;
+    Micros grace = 0;
+    Micros starts_at = 0;
+    std::optional<SupervisedCommand> process = std::nullopt;
+  };
+
+  Status Spawn(const std::vector<std::string>& words, const std::string& output, Micros deadline,
+               Micros grace, std::optional<SupervisedCommand>* process) const;
+  /// Returns the exit code once, and resets the process then.
+  std::optional<int> Collect(std::optional<SupervisedCommand>* process);
+
+  const std::string folder_;
+  std::optional<SupervisedCommand> foreground_;
+  Micros deadline_ = 0;
+  Micros suspended_at_ = 0;
+  int exit_code_ = 0;
+  std::vector<Service> services_;
+  std::optional<int> service_exit_;
+  bool are_services_stopped_ = false;
+  std::optional<Micros> aborted_at_;
+  bool is_interrupted_ = false;
+};
+
+}  // namespace cairn::cli

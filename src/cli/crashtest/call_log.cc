@@ -1,0 +1,67 @@
+#include "cli/crashtest/call_log.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/system/clock.h"
+
+namespace cairn::cli {
+
+const CallRecord* CallLog::Add(CallRecord record) {
+  if (record.id() <= last_id_) {
+    if (const auto known = indexes_.find(record.id()); known != indexes_.end()) {
+      record.clear_leases();  // The log has corrected it.
+      run_->mutable_calls(known->second)->MergeFrom(record);
+    }
+    return nullptr;
+  }
+  last_id_ = record.id();
+  attached_leases_.insert(record.attached_lease());
+  // A restarted node does not recognize the retransmission of a write.
+  if (!is_open || (record.request() != 0 && !requests_.insert(record.request()).second)) {
+    return nullptr;
+  }
+  if (record.kind() == crashtest::LEASE_END) {
+    run_->set_ended_leases(run_->ended_leases() + 1);
+    record.set_outcome(fmt::format("lease {:x} ends, and its keys are deleted", record.lease()));
+  } else if (record.kind() == crashtest::KEEP_ALIVE) {
+    spared_leases.erase(record.lease());
+  } else {
+    record.set_leases(record.leases() -
+                      std::min<std::uint64_t>(record.leases(), spared_leases.size()));
+  }
+  if (MayBePoint(record)) {
+    record.set_number(++counts_.at(static_cast<std::size_t>(record.kind())));
+  }
+  record.set_mark(mark_);
+  indexes_[record.id()] = run_->calls_size();
+  return &(*run_->add_calls() = std::move(record));
+}
+
+bool CallLog::MayBePoint(const CallRecord& call) {
+  if (call.kind() != crashtest::KEEP_ALIVE) {
+    return !NameOf(call.kind()).empty() && !call.is_outside_prefix();
+  }
+  return (!has_prefix_ || attached_leases_.contains(call.lease())) &&
+         renewed_leases_.insert(call.lease()).second;
+}
+
+void CallLog::AddNote(const std::string& text) {
+  CallRecord* const note = run_->add_calls();
+  note->set_outcome(text);
+  note->set_time(system::MonotonicNow());
+}
+
+void CallLog::SetMark(std::uint32_t mark) {
+  mark_ = mark;
+  renewed_leases_.clear();
+}
+
+void CallLog::NoteRestart() {
+  last_id_ = 0;
+  indexes_.clear();
+}
+
+}  // namespace cairn::cli

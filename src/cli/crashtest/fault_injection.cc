@@ -1,0 +1,282 @@
+#include "cli/crashtest/fault_injection.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <bit>
+
+#include "base/system/clock.h"
+
+namespace cairn::cli {
+namespace {
+
+using crashtest::Interception;
+using LeaseList = std::vector<api::LeaseState>;
+
+constexpr Micros kOutcomeTimeout = 60 * kSecond;
+/// A client often renews a new lease before it attaches a key. It gets this long for that.
+constexpr Micros kAttachTime = kSecond / 10;
+constexpr std::uint32_t kAllPorts = ~0U;
+
+bool IsShortLease(const api::LeaseState& lease) { return lease.seconds <= kLongestAwaitedTtl; }
+
+class Injection {
+ public:
+  Injection(const std::set<api::LeaseId>& setup_leases, RunDriver* driver)
+      : setup_leases_(setup_leases),
+        driver_(*driver),
+        options_(driver->options),
+        run_(driver->run),
+        plan_(driver->cluster.plan),
+        call_(*run_.mutable_calls(static_cast<int>(run_.point()))) {}
+
+  void Inject(Fault fault) {
+    switch (fault) {
+      case Fault::kBefore:
+        return CrashNode();
+      case Fault::kAfter:
+        // A client that retries without a pause gives up while the node restarts, but gets through after a cut.
+        run_.set_needs_variant(true);
+        LoseReply();
+        return run_.is_variant() ? CutClients("the connections are cut") : CrashNode();
+      case Fault::kTimeout:
+        plan_.set_times_out(true);
+        Release(Interception::HOLD_REPLY);
+        return driver_.WaitForApplication(kOutcomeTimeout,
+                                          [this] { return call_.has_timed_out(); });
+      case Fault::kKill:
+        LoseReply();
+        return KillApplication();
+      case Fault::kLease:
+        return ExpireLeases();
+      case Fault::kWatch:
+      case Fault::kCompact:
+        return BreakWatches(fault == Fault::kCompact);
+      case Fault::kLateWatch:
+        driver_.WaitForApplication(options_.settle / 2);
+        return Note("the delayed watch starts now");
+      case Fault::kOutage:
+      case Fault::kFreeze:
+        return LoseNode(fault == Fault::kFreeze);
+      case Fault::kStale:
+        return Release(Interception::SERVE_STALE);
+      case Fault::kLate:
+      case Fault::kOvertake:
+        return DelayWrite(fault == Fault::kOvertake);
+    }
+  }
+
+ private:
+  void Note(const std::string& text) { driver_.log.AddNote(text); }
+
+  /// Returns true if a call from this index on satisfies the predicate.
+  template <typename Predicate>
+  [[nodiscard]] bool HasCallFrom(int index, const Predicate& predicate) const {
+    return std::any_of(run_.calls().begin() + index, run_.calls().end(), predicate);
+  }
+
+  /// Lets the held call go on, and waits until the engine has answered it.
+  void Release(Interception::Action action) {
+    plan_.set_action(action);
+    // A port drops a read whose client has gone, so that read never gets an outcome.
+    driver_.Wait(kOutcomeTimeout, [this] { return !call_.outcome().empty(); });
+  }
+
+  void LoseReply() {
+    Release(Interception::HOLD_REPLY);
+    call_.set_outcome(call_.outcome() + "; the reply was lost");
+  }
+
+  void CrashNode() {
+    Note("the node crashes, and restarts");
+    driver_.Try([this] { return driver_.cluster.Crash(); });
+  }
+
+  void CutClients(const char* note) {
+    Note(note);
+    driver_.Try([this] { return driver_.cluster.CutClients(); });
+  }
+
+  void Revoke(const LeaseList& leases) {
+    for (const api::LeaseState& lease : leases) {
+      Note(
+          fmt::format("the test revokes lease {:x}, instead of waiting up to {} s for it to expire",
+                      lease.id, lease.seconds));
+      driver_.Try([&] { return driver_.cluster.Revoke(lease.id); });
+    }
+  }
+
+  /// Waits until the short leases have expired, and removes all that have ended from the list.
+  void AwaitExpiry(LeaseList* leases) {
+    Micros longest = 0;
+    for (const api::LeaseState& lease : *leases) {
+      longest = std::max(longest, IsShortLease(lease) ? lease.seconds * kSecond : 0);
+    }
+    int seen = static_cast<int>(run_.point());
+    driver_.WaitForApplication(longest + 5 * kSecond, [&] {
+      for (; seen < run_.calls_size(); ++seen) {
+        if (const CallRecord& end = run_.calls(seen); end.kind() == crashtest::LEASE_END) {
+          std::erase_if(*leases, [&end](const auto& lease) { return lease.id == end.lease(); });
+        }
+      }
+      return std::ranges::none_of(*leases, IsShortLease);
+    });
+    const LeaseList present = driver_.Leases();  // The application may have revoked some.
+    std::erase_if(*leases, [&present](const api::LeaseState& lease) {
+      return std::ranges::count(present, lease.id, &api::LeaseState::id) == 0;
+    });
+  }
+
+  void KillApplication() {
+    Application& application = driver_.application;
+    const bool has_services = !options_.services.empty();
+    application.Kill();
+    driver_.PollUntil([&] {
+      return has_services ? !application.has_running_service() : !application.is_running();
+    });
+    CutClients(has_services ? "the services are killed" : "the command is killed");
+    plan_.set_action(Interception::SERVE);
+    driver_.Poll();
+    LeaseList leases = driver_.Leases();
+    std::erase_if(leases, [this](const auto& lease) { return setup_leases_.contains(lease.id); });
+    run_.set_needs_variant(!leases.empty());
+    if (!run_.is_variant()) {
+      Revoke(std::exchange(leases, {}));
+    }
+    Note(leases.empty() ? "it runs again" : "it runs again, while its old leases still exist");
+    const int restart = run_.calls_size();
+    has_services ? application.RestartServices() : driver_.StartCommand();
+    if (leases.empty()) {
+      return;
+    }
+    driver_.WaitForApplication(options_.timeout, [&] {
+      return HasCallFrom(restart, [](const CallRecord& call) { return !call.name().empty(); });
+    });
+    driver_.WaitForApplication(options_.settle);
+    AwaitExpiry(&leases);
+    std::erase_if(leases, [&](const api::LeaseState& lease) {  // The new process has adopted it.
+      return HasCallFrom(restart, [&lease](const CallRecord& call) {
+        return call.kind() == crashtest::KEEP_ALIVE && call.lease() == lease.id;
+      });
+    });
+    Revoke(leases);
+    driver_.WaitForApplication(options_.settle);
+  }
+
+  void ExpireLeases() {
+    const bool is_keep_alive = call_.kind() == crashtest::KEEP_ALIVE;
+    LeaseList leases = driver_.Leases();
+    std::erase_if(leases, [&](const api::LeaseState& lease) {
+      return is_keep_alive ? lease.id != call_.lease()
+                           : driver_.log.spared_leases.contains(lease.id);
+    });
+    if (leases.empty()) {
+      return run_.set_skipped("the lease ended before the call");
+    }
+    for (const api::LeaseState& lease : leases) {
+      plan_.add_held_leases(lease.id);
+    }
+    driver_.Wait(is_keep_alive ? kAttachTime : 0, nullptr);
+    if (!run_.is_variant()) {
+      AwaitExpiry(&leases);
+    }
+    if (is_keep_alive && !run_.is_variant() && std::ranges::any_of(leases, IsShortLease)) {
+      run_.set_skipped("the command ended before its lease");
+      run_.set_needs_variant(true);
+      return;
+    }
+    for (const api::LeaseState& lease : leases) {
+      run_.set_revoked_ttl(std::max(run_.revoked_ttl(), lease.seconds));
+    }
+    Revoke(leases);
+    plan_.clear_held_leases();
+    plan_.set_action(is_keep_alive ? Interception::SERVE : Interception::HOLD);
+    driver_.WaitForApplication(options_.settle);
+    if (!is_keep_alive) {
+      Note(fmt::format("write {} is served now", call_.number()));
+      Release(Interception::SERVE);
+    }
+  }
+
+  void BreakWatches(bool compacts) {
+    Note("all watches break");
+    plan_.set_breaks_watches(true);
+    Release(Interception::SERVE);
+    driver_.WaitForApplication(options_.settle / 2);
+    const bool has_etcd_watch = HasCallFrom(0, [](const CallRecord& call) {
+      return call.kind() == crashtest::WATCH && call.port() != crashtest::NATIVE_PORT;
+    });
+    driver_.Try([&] { return compacts ? driver_.cluster.Compact(has_etcd_watch) : Status::Ok(); });
+    Note("watches can start again");
+  }
+
+  /// Returns the call's port, and one more port with a watch. The third endpoint stays available.
+  std::uint32_t ChooseLostEndpoints(const char* fate) {
+    const std::uint32_t own = 1U << call_.port();
+    const std::uint32_t watched =
+        driver_.cluster.watch_ports() & ~own & (kAllPorts << crashtest::ETCD_PORT);
+    const std::uint32_t other = std::bit_floor(watched);
+    const auto number = [](std::uint32_t bit) {
+      return std::countr_zero(bit) - crashtest::ETCD_PORT + 1;
+    };
+    Note(other == 0 ? fmt::format("endpoint @{} is {}, and the others work", number(own), fate)
+                    : fmt::format("endpoints @{} and @{} are {}, and the third works", number(own),
+                                  number(other), fate));
+    return own | other;
+  }
+
+  void LoseNode(bool freezes) {
+    // cairn's own ports exist only once, so their clients can't turn to another.
+    run_.set_is_failover(options_.endpoints > 1 && call_.port() >= crashtest::ETCD_PORT);
+    if (freezes) {
+      plan_.set_frozen_ports(ChooseLostEndpoints("frozen"));
+    } else {
+      plan_.set_cut_off_ports(run_.is_failover() ? ChooseLostEndpoints("cut off") : kAllPorts);
+      plan_.set_action(Interception::SERVE);
+    }
+    if (!run_.is_failover()) {
+      Note("the node is cut off");
+    }
+    driver_.WaitForApplication(options_.outage.value_or(kOutageTime));
+    if (run_.is_failover() && !options_.outage) {
+      driver_.PollUntil([this] { return driver_.HasCommandEnded(); });
+    }
+    Note("the cluster is healthy again");
+  }
+
+  void DelayWrite(bool is_overtaken) {
+    plan_.set_times_out(true);
+    plan_.set_held_kinds(is_overtaken ? 0 : 1U << crashtest::WRITE);
+    int next = run_.calls_size();
+    driver_.Wait(kOutcomeTimeout, [&] {
+      if (!call_.has_timed_out()) {
+        plan_.set_released(driver_.log.last_id());
+        next = run_.calls_size();
+      }
+      return call_.has_timed_out();
+    });
+    const auto has_next_write = [&] {
+      return !is_overtaken && HasCallFrom(next, [](const CallRecord& call) {
+        return call.kind() == crashtest::WRITE && call.number() != 0;
+      });
+    };
+    driver_.WaitForApplication(options_.settle, has_next_write);
+    driver_.PollUntil([&] { return has_next_write() || driver_.HasCommandEnded(); });
+    driver_.Try([this] { return driver_.cluster.ApplyLate(call_); });
+  }
+
+  const std::set<api::LeaseId>& setup_leases_;
+  RunDriver& driver_;
+  const RunOptions& options_;
+  CrashRun& run_;
+  Interception& plan_;
+  CallRecord& call_;  // A repeated field never moves its messages.
+};
+
+}  // namespace
+
+void InjectFault(Fault fault, const std::set<api::LeaseId>& setup_leases, RunDriver* driver) {
+  Injection(setup_leases, driver).Inject(fault);
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,164 @@
+#include "cli/crashtest/run_driver.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <climits>
+#include <cstdlib>
+#include <filesystem>
+
+#include "base/system/clock.h"
+#include "base/text/text.h"
+#include "cli/dev/background.h"
+
+namespace cairn::cli {
+namespace {
+
+/// The node holds each call that may be the point until the next poll, so polls follow calls closely.
+constexpr useconds_t kBusyPollInterval = 200;
+constexpr useconds_t kIdlePollInterval = 10'000;
+constexpr Micros kMarkTimeout = 600 * kSecond;
+/// Names the run's folder. A mark is a file there, which the run deletes once it has noted the mark.
+constexpr char kMarksVariable[] = "CAIRN_CRASHTEST_MARKS";
+
+std::string MarkFile(const std::string& folder, bool begins) {
+  return folder + (begins ? "/begin" : "/end");
+}
+
+bool IsPresent(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
+
+}  // namespace
+
+RunDriver::RunDriver(const RunOptions& run_options, const std::string& folder, bool is_baseline)
+    : options(run_options),
+      log(&run, !options.prefix.empty()),
+      cluster(&log),
+      application(folder),
+      folder_(folder),
+      is_baseline_(is_baseline) {
+  std::error_code ignored;
+  std::filesystem::remove_all(folder, ignored);
+  const std::string files = folder + "/files";
+  status_ = storage::MakeDirectories(files);
+  ::setenv("CAIRN_RUN_DIR", files.c_str(), 1);
+  ::setenv(kMarksVariable, folder.c_str(), 1);
+  cluster.plan.set_prefix(options.prefix);
+  Try([&] { return cluster.Start(folder, options.etcd_port, options.endpoints); });
+}
+
+void RunDriver::Poll() {
+  Try([this] { return cluster.Poll(); });
+}
+
+std::vector<api::LeaseState> RunDriver::Leases() {
+  std::vector<api::LeaseState> leases;
+  Try([&] {
+    auto listed = cluster.Leases();
+    leases = listed.ok() ? listed.value() : leases;
+    return listed.status();
+  });
+  return leases;
+}
+
+void RunDriver::StartCommand() {
+  ::unlink(MarkFile(folder_, false).c_str());  // A killed command may have left it.
+  has_end_ = false;
+  Try([this] {
+    return application.Start(options.command, kCommandOutput,
+                             system::MonotonicNow() + options.timeout);
+  });
+}
+
+int RunDriver::RunShell(const std::string& command, const char* output, Micros deadline) {
+  if (command.empty()) {
+    return 0;
+  }
+  Try([&] { return application.Start({"sh", "-c", command}, output, deadline); });
+  PollUntil([this] { return !application.is_running(); });
+  return application.exit_code();
+}
+
+void RunDriver::Tick() {
+  const bool has_begin = IsPresent(MarkFile(folder_, true));
+  has_end_ = IsPresent(MarkFile(folder_, false));
+  Poll();  // It logs all calls from before these marks.
+  if (has_end_ && !is_injecting) {
+    TakeMark(false);
+  }
+  if (has_begin) {
+    TakeMark(true);
+  }
+  if (const Status polled = application.Poll(); !polled.ok()) {
+    status_ = polled;
+  }
+  if (const std::optional<int> code = application.TakeServiceExit(); code && status_.ok()) {
+    log.AddNote(fmt::format("a service has exited with {}, and is started again", *code));
+    if (is_baseline_) {
+      run.set_service_problem(
+          fmt::format("exited with {} even without a crash; it must run in the foreground until it "
+                      "gets SIGTERM",
+                      *code));
+      status_ = Status::Usage(run.service_problem());
+    }
+  }
+  if (!status_.ok()) {
+    application.Abort();
+  }
+}
+
+void RunDriver::TakeMark(bool begins) {
+  if (log.is_open) {
+    run.set_has_misplaced_mark(run.has_misplaced_mark() || begins == (log.mark() != 0));
+    run.set_marks(run.marks() + (begins ? 1 : 0));
+    log.SetMark(begins ? run.marks() : 0);
+  }
+  ::unlink(MarkFile(folder_, begins).c_str());
+}
+
+void RunDriver::PollUntil(const Condition& is_done) {
+  for (useconds_t pause = kBusyPollInterval;;) {
+    const std::uint64_t received = cluster.plan.received();
+    Tick();
+    if (status_.ok() ? is_done()
+                     : !application.is_running() && !application.has_running_service()) {
+      return;
+    }
+    const bool is_busy = cluster.plan.received() != received && cluster.plan.held_kinds() != 0;
+    pause = is_busy ? kBusyPollInterval : std::min(2 * pause, kIdlePollInterval);
+    ::usleep(pause);
+  }
+}
+
+void RunDriver::Wait(Micros time, const Condition& is_done) {
+  const Micros until = system::MonotonicNow() + time;
+  application.SuspendDeadline();
+  PollUntil([&] { return system::MonotonicNow() >= until || (is_done && is_done()); });
+  application.ResumeDeadline();
+}
+
+void RunDriver::WaitForApplication(Micros time, const Condition& is_done) {
+  Wait(time,
+       [&] { return (is_done && is_done()) || (options.services.empty() && HasCommandEnded()); });
+}
+
+Status SendMark(bool begins) {
+  const char* const folder = std::getenv(kMarksVariable);
+  if (folder == nullptr || !IsPresent(folder)) {
+    return Status::Ok();
+  }
+  const std::string mark = MarkFile(folder, begins);
+  if (!OpenDevLog(mark).valid()) {
+    return storage::SystemError("create", mark, errno);
+  }
+  for (const Micros until = system::MonotonicNow() + kMarkTimeout; IsPresent(mark);) {
+    if (system::MonotonicNow() >= until) {
+      return Status::Unavailable("no crash test is running in " + text::Quote(folder, PATH_MAX) +
+                                 "; unset " + kMarksVariable);
+    }
+    ::usleep(kIdlePollInterval);
+  }
+  return Status::Ok();
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,347 @@
+#include "node/faults/interceptor.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/system/clock.h"
+#include "node/faults/call_description.h"
+
+namespace cairn::node {
+namespace {
+
+using Plan = crashtest::Interception;
+
+/// Next holds or refuses at most this many calls before the loop gets a turn.
+constexpr std::size_t kCallsAtOnce = 512;
+/// A watch has no call in the engine for a moment after each event.
+constexpr Micros kWatchGap = 20'000;
+constexpr Micros kRequestTimeout = 5 * kSecond;
+
+bool HasBit(std::uint32_t bits, std::size_t index) { return ((bits >> index) & 1U) != 0; }
+
+/// Returns false for the calls by which a client finds, inspects and breaks the node.
+bool UsesTheStore(const api::CallBody& call) {
+  return std::holds_alternative<api::Write>(call) || std::holds_alternative<api::Read>(call) ||
+         std::holds_alternative<api::StaleRead>(call) ||
+         std::holds_alternative<api::RangeCall>(call) ||
+         std::holds_alternative<api::LeaseCall>(call);
+}
+
+}  // namespace
+
+Interceptor::Interceptor(std::vector<std::unique_ptr<Door>> doors, const kv::StateMachine* machine,
+                         kv::History::ReadBlock read_block)
+    : ClientFaults(std::move(doors)),
+      machine_(machine),
+      recorder_(machine, std::move(read_block)) {}
+
+bool Interceptor::BreaksWatches() const {
+  return plan_.breaks_watches() || ClientFaults::BreaksWatches();
+}
+
+bool Interceptor::IsOfTheTest(const door::ReturnAddress& address) const {
+  return address.port == crashtest::NATIVE_PORT && address.connection == test_connection_;
+}
+
+bool Interceptor::IsCutOff(const door::ReturnAddress& address) const {
+  return HasBit(plan_.cut_off_ports(), address.port) && !IsOfTheTest(address);
+}
+
+bool Interceptor::HasTimedOut(const door::ReturnAddress& address, Micros arrived) const {
+  return interrupted_.contains(IdOf(address)) ||
+         system::MonotonicNow() >= arrived + kRequestTimeout;
+}
+
+std::uint32_t Interceptor::WatchPorts() const {
+  std::uint32_t ports = 0;
+  for (const auto& [port, time] : watch_activity_) {
+    const auto first = watches().lower_bound({port, 0, 0});
+    const bool is_waiting = first != watches().end() && first->second.port == port;
+    ports |= is_waiting || system::MonotonicNow() < time + kWatchGap ? 1U << port : 0;
+  }
+  return ports;
+}
+
+void Interceptor::SetFacts(const door::NodeFacts& facts) {
+  facts_ = facts;
+  for (std::size_t port = 0; port < doors().size(); ++port) {
+    door::NodeFacts shown = facts;
+    shown.is_intercepted = true;
+    shown.is_frozen = HasBit(plan_.frozen_ports(), port);
+    if (HasBit(plan_.cut_off_ports(), port)) {
+      shown.leader = 0;
+      shown.revision = cut_off_revision_;
+      shown.leaderless_since = shown.stalled_since = 1;  // Long ago.
+    }
+    doors()[port]->SetFacts(shown);
+  }
+}
+
+std::optional<door::InboundCall> Interceptor::Next() {
+  for (std::size_t left = kCallsAtOnce; left > 0; --left) {
+    if (released_.empty()) {
+      std::optional<door::InboundCall> call = ClientFaults::Next();
+      if (!call) {
+        break;
+      }
+      if (!Admit(*call)) {
+        continue;
+      }
+      released_.push_back({std::move(*call), system::MonotonicNow()});
+    }
+    PendingCall pending = std::move(released_.front());
+    released_.pop_front();
+    const Decision decision = Decide(&pending);
+    if (decision == Decision::kServe) {
+      return std::move(pending.call);
+    }
+    if (decision == Decision::kHold) {
+      held_.push_back(std::move(pending));
+    }
+  }
+  return std::nullopt;
+}
+
+bool Interceptor::Admit(const door::InboundCall& call) {
+  const auto* const fault = std::get_if<api::FaultCall>(&call.body);
+  if (fault == nullptr || fault->kind != api::FaultCall::Kind::kIntercept) {
+    if (!IsOfTheTest(call.address)) {
+      Record(call);
+    }
+    return true;
+  }
+  if (call.address.port == crashtest::NATIVE_PORT) {
+    Intercept(call.address, fault->interception);
+    return false;
+  }
+  crashtest::CallRecord refused;  // See door::etcd::Port::RefuseWithoutLeader.
+  refused.set_name(fault->interception);
+  refused.set_outcome("no leader, which it requires");
+  refused.set_port(static_cast<std::uint32_t>(call.address.port));
+  recorder_.Report(&refused);
+  Doors::Reply(call.address, api::FaultDone{});
+  return false;
+}
+
+void Interceptor::Intercept(const door::ReturnAddress& from, const std::string& encoded) {
+  Plan plan;
+  if (!plan.ParseFromString(encoded)) {
+    return Doors::Reply(from, api::AnswerOf(Status::Usage("the interception is malformed")));
+  }
+  test_connection_ = from.connection;
+  cut_off_revision_ = plan_.cut_off_ports() == 0 ? machine_->revision() : cut_off_revision_;
+  plan_ = std::move(plan);
+  SetFacts(facts_);
+  std::vector<door::ReturnAddress> interrupted;
+  Doors::ListInterrupted(&interrupted);
+  interrupted_.clear();
+  std::ranges::transform(interrupted, std::inserter(interrupted_, interrupted_.end()), IdOf);
+  released_.swap(held_);  // Next takes a new call, such as this one, only if `released_` is empty.
+  SettleHeldReply();
+  crashtest::InterceptedCalls calls = recorder_.RecordsAfter(plan_.received());
+  calls.set_watch_ports(WatchPorts());
+  Doors::Reply(from, api::FaultDone{.words = {}, .calls = calls.SerializeAsString()});
+}
+
+void Interceptor::SettleHeldReply() {
+  if (!held_reply_) {
+    return;
+  }
+  auto& [to, body, record] = *held_reply_;
+  if (plan_.action() == Plan::HOLD_REPLY) {
+    if (!plan_.times_out() || !HasTimedOut(to, record.time())) {
+      return;
+    }
+    // cairn's own client has its own timeout, and repeats a write until then.
+    body = to.port == crashtest::NATIVE_PORT ? body : InjectedRefusal(Code::kUnknownOutcome);
+    record.set_has_timed_out(true);
+    record.set_took(system::MonotonicNow() - record.time());
+    recorder_.Report(&record);
+  }
+  Doors::Reply(to, body);
+  held_reply_.reset();
+}
+
+void Interceptor::Record(const door::InboundCall& call) {
+  const bool is_native = call.address.port == crashtest::NATIVE_PORT;
+  RecordedCall recorded{DescribeCall(call.body, is_native, plan_.prefix())};
+  crashtest::CallRecord& record = recorded.record;
+  if (record.name().empty() ||
+      std::max(recorded_.size(), requests_.size()) >= CallRecorder::kMaxRecords) {
+    return;
+  }
+  record.set_port(static_cast<std::uint32_t>(call.address.port));
+  if (const api::RangeCall* const watch = WatchIn(call)) {
+    recorded.watches_after = watch->revision;
+  }
+  recorded.is_retransmission = record.request() != 0 && !requests_.insert(record.request()).second;
+  if (record.kind() != crashtest::NOTE && !recorded.is_retransmission) {
+    record.set_has_watch(WatchPorts() != 0);
+    recorder_.ReportArrival(call.body, &record);
+  }
+  recorded_[IdOf(call.address)] = std::move(recorded);
+}
+
+Interceptor::Decision Interceptor::Decide(PendingCall* pending) {
+  door::InboundCall& call = pending->call;
+  const door::ReturnAddress address = call.address;
+  if (!UsesTheStore(call.body) || IsOfTheTest(address)) {
+    return Decision::kServe;
+  }
+  const auto found = recorded_.find(IdOf(address));
+  RecordedCall* const recorded = found == recorded_.end() ? nullptr : &found->second;
+  const bool is_target =
+      recorded != nullptr && plan_.target() != 0 && recorded->record.id() == plan_.target();
+  if (is_target) {
+    target_request_ = recorded->record.request();
+  }
+  const auto* const write = std::get_if<api::Write>(&call.body);
+  if (is_target && write != nullptr && plan_.action() == Plan::HOLD && plan_.times_out() &&
+      HasTimedOut(address, pending->arrived)) {
+    recorded->record.set_has_timed_out(true);
+    recorded->record.set_outcome("not applied yet");
+    crashtest::Write* const dropped = recorded->record.mutable_dropped();
+    dropped->set_op(static_cast<std::uint32_t>(write->request.op));
+    dropped->set_key(write->request.key);
+    dropped->set_value(write->request.value);
+    Reply(address, InjectedRefusal(Code::kUnknownOutcome));
+    return Decision::kAnswered;
+  }
+  if (recorded != nullptr && MustHold(*recorded)) {
+    return Decision::kHold;
+  }
+  if (const api::RangeCall* const watch = WatchIn(call)) {
+    watch_activity_[address.port] = system::MonotonicNow();
+    if (watch->count_only && address.port != crashtest::NATIVE_PORT) {  // It announces a watch.
+      Reply(address, api::RangePart{.revision = IsCutOff(address) ? cut_off_revision_
+                                                                  : machine_->revision()});
+      return Decision::kAnswered;
+    }
+  }
+  if (IsCutOff(address)) {
+    return DecideCutOff(pending, recorded);
+  }
+  return is_target && plan_.action() == Plan::SERVE_STALE && recorded->record.stale_revision() != 0
+             ? ReadThePast(&call, recorded->record.stale_revision(), recorded)
+             : Decision::kServe;
+}
+
+bool Interceptor::MustHold(const RecordedCall& recorded) const {
+  const crashtest::CallRecord& record = recorded.record;
+  const bool holds_target = plan_.target() != 0 && plan_.action() <= Plan::HOLD_REPLY;
+  if (recorded.is_retransmission) {
+    return holds_target && record.request() == target_request_;
+  }
+  return (holds_target && record.id() == plan_.target() && plan_.action() == Plan::HOLD) ||
+         (HasBit(plan_.held_kinds(), static_cast<std::size_t>(record.kind())) &&
+          record.id() > plan_.released() && !record.is_outside_prefix()) ||
+         (record.kind() == crashtest::WATCH && plan_.breaks_watches()) ||
+         (record.kind() == crashtest::KEEP_ALIVE &&
+          std::ranges::count(plan_.held_leases(), record.lease()) > 0);
+}
+
+Interceptor::Decision Interceptor::DecideCutOff(PendingCall* pending, RecordedCall* recorded) {
+  door::InboundCall& call = pending->call;
+  const bool is_native = call.address.port == crashtest::NATIVE_PORT;
+  if (const api::RangeCall* const watch = WatchIn(call)) {
+    if (watch->revision < cut_off_revision_) {
+      return Decision::kServe;
+    }
+    if (system::MonotonicNow() < pending->arrived + Micros{watch->wait_ms} * 1000 &&
+        !interrupted_.contains(IdOf(call.address))) {
+      return Decision::kHold;
+    }
+    Reply(call.address, api::RangePart{.revision = watch->revision, .place = watch->place});
+    return Decision::kAnswered;
+  }
+  const auto* const range = std::get_if<api::RangeCall>(&call.body);
+  if (std::holds_alternative<api::StaleRead>(call.body) ||
+      (range != nullptr && !api::NeedsReadPoint(*range, cut_off_revision_))) {
+    return recorded != nullptr && machine_->revision() > cut_off_revision_ &&
+                   !KeysOfSerializableRead(call.body, is_native).empty()
+               ? ReadThePast(&call, cut_off_revision_, recorded)
+               : Decision::kServe;
+  }
+  // cairn's own client waits by itself, and tries other nodes meanwhile.
+  if (!is_native && !HasTimedOut(call.address, pending->arrived)) {
+    return Decision::kHold;
+  }
+  Reply(call.address, InjectedRefusal());
+  return Decision::kAnswered;
+}
+
+Interceptor::Decision Interceptor::ReadThePast(door::InboundCall* call, Revision revision,
+                                               RecordedCall* recorded) {
+  if (const auto* read = std::get_if<api::StaleRead>(&call->body)) {
+    recorded->needs_answer = true;
+    call->body = api::RangeCall{.from = read->key, .to = api::KeyAfter(read->key), .stale = true};
+  }
+  auto& range = std::get<api::RangeCall>(call->body);
+  range.revision = revision;
+  if (!range.transaction.empty()) {
+    // If an answer has no results, the port reads the keys at the answer's revision (api/ops/transact.h).
+    recorded->record.set_outcome("the keys as they were at revision " + std::to_string(revision));
+    Reply(call->address, api::Answer{.message = {}, .value = {}, .revision = revision});
+    return Decision::kAnswered;
+  }
+  range.view = api::View::kAt;
+  range.goes_on = true;  // A compaction since the call's arrival must not fail it.
+  return Decision::kServe;
+}
+
+api::ReplyBody Interceptor::CutOffReply(const door::ReturnAddress& to, api::ReplyBody body) const {
+  if (auto* const report = std::get_if<api::StatusReport>(&body)) {
+    report->replica.role = "follower";
+    report->replica.leader = 0;
+    report->replica.quorum = false;
+    report->replica.words = "no majority: the crash test has cut this node off";
+  }
+  const auto found = recorded_.find(IdOf(to));
+  auto* const part = std::get_if<api::RangePart>(&body);
+  if (part != nullptr && found != recorded_.end() && found->second.watches_after &&
+      part->revision >= cut_off_revision_) {
+    std::erase_if(part->entries,
+                  [this](const api::Entry& event) { return event.revision > cut_off_revision_; });
+    part->previous.resize(std::min(part->previous.size(), part->entries.size()));
+    part->revision =
+        std::max(cut_off_revision_, std::min(part->revision, *found->second.watches_after));
+    part->place = 0;
+  }
+  return body;
+}
+
+void Interceptor::Reply(const door::ReturnAddress& to, const api::ReplyBody& body) {
+  IsCutOff(to) ? Answer(to, CutOffReply(to, body)) : Answer(to, body);
+}
+
+void Interceptor::Answer(const door::ReturnAddress& to, const api::ReplyBody& body) {
+  auto entry = recorded_.extract(IdOf(to));
+  if (entry.empty() || entry.mapped().is_retransmission) {
+    return ClientFaults::Reply(to, body);
+  }
+  crashtest::CallRecord& record = entry.mapped().record;
+  const auto* const part = std::get_if<api::RangePart>(&body);
+  if (entry.mapped().watches_after && part != nullptr && !part->entries.empty()) {
+    watch_activity_[to.port] = system::MonotonicNow();
+  }
+  DescribeReply(body, &record);
+  record.set_took(record.id() == 0 ? 0 : system::MonotonicNow() - record.time());
+  if (!record.outcome().empty()) {
+    recorder_.Report(&record);
+  }
+  if (plan_.action() == Plan::HOLD_REPLY && plan_.target() != 0 && record.id() == plan_.target()) {
+    held_reply_ = HeldReply{to, body, record};
+  } else if (entry.mapped().needs_answer && part != nullptr) {
+    const bool found = !part->entries.empty();
+    ClientFaults::Reply(to, api::Answer{.code = found ? Code::kOk : Code::kNotFound,
+                                        .message = found ? "" : "there is no such key",
+                                        .slot = part->slot,
+                                        .value = found ? part->entries[0].value : "",
+                                        .revision = part->revision});
+  } else {
+    ClientFaults::Reply(to, body);
+  }
+}
+
+}  // namespace cairn::node
