@@ -327,7 +327,7 @@ class CrashtestPoints(CrashtestCase):
     def test_a_point_that_is_not_reached_or_times_out_does_not_pass(self):
         done = self.crashtest(3, "--faults", "before,after", "--", "sh", "-c",
                               "! mkdir once || cairn put k v")
-        self.assertEqual(done.text.count("NOT REACHED (exit 0 after 0 writes)"), 2)
+        self.assertEqual(done.text.count("NOT REACHED (exit 0 after 0 such calls)"), 2)
         done = self.crashtest(3, "--point", "1:after", "--timeout", "100ms", "--", "sleep", "600")
         self.assertRegex(done.text, "(?s)TIMED OUT.*--timeout 0.1 -- sleep 600")
 

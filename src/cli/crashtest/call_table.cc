@@ -93,9 +93,9 @@ std::string CallTable(const CrashRun& run, int endpoints, bool is_complete) {
       is_complete ? rows.size() : std::min(rows.size(), point + 1 + kRowsAfterPoint);
   std::size_t width = 1;
   for (std::size_t i = first; i < end; ++i) {
-    width = std::max(width, rows[i].call->name().size() + rows[i].call->detail().size());
+    const std::size_t size = rows[i].call->name().size() + rows[i].call->detail().size();
+    width = std::max(width, std::min(size, kMaxColumnWidth));
   }
-  width = std::min(width, kMaxColumnWidth);
   std::string table = first > 0 ? "      ...\n" : "";
   for (std::size_t i = first; i < end; ++i) {
     table += LineOf(rows[i], run.began(), endpoints, width);

@@ -35,17 +35,20 @@ std::string CommandWord(const std::string& word) {
   return word.empty() ? "''" : quoted;
 }
 
+std::string PointOptions(const CrashPoint& point) {
+  return fmt::format("--point {}:{}{}{}", point.occurrence, RowOf(point.fault).name,
+                     point.name.empty() ? "" : " --call " + CommandWord(point.name),
+                     point.mark == 0 ? "" : fmt::format(" --mark {}", point.mark));
+}
+
 std::string RepeatCommand(const RunOptions& options, const CrashPoint& point) {
-  std::string line =
-      fmt::format("cairn crashtest --point {}:{}", point.occurrence, RowOf(point.fault).name);
+  std::string line = "cairn crashtest " + PointOptions(point);
   const auto add = [&line](bool is_given, const char* option, const std::string& value) {
     line += is_given ? fmt::format(" {} {}", option, CommandWord(value)) : "";
   };
   const auto seconds = [](Micros time) {
     return fmt::format("{}", static_cast<double>(time) / 1e6);
   };
-  add(!point.name.empty(), "--call", point.name);
-  add(point.mark != 0, "--mark", std::to_string(point.mark));
   add(!options.prefix.empty(), "--prefix", options.prefix);
   add(!options.setup.empty(), "--setup", options.setup);
   for (const std::string& service : options.services) {
@@ -58,6 +61,17 @@ std::string RepeatCommand(const RunOptions& options, const CrashPoint& point) {
   add(options.settle != RunOptions().settle, "--settle", seconds(options.settle));
   add(options.timeout != RunOptions().timeout, "--timeout", seconds(options.timeout));
   return line + " -- " + CommandText(options.command);
+}
+
+void RemoveColours(std::string* line) {
+  for (std::size_t at = 0; (at = line->find("\x1b[", at)) != std::string::npos;) {
+    const std::size_t end = line->find_first_not_of("0123456789;", at + 2);
+    if (end != std::string::npos && (*line)[end] == 'm') {
+      line->erase(at, end + 1 - at);
+    } else {
+      ++at;
+    }
+  }
 }
 
 std::string ExitText(int code) {
@@ -99,14 +113,14 @@ std::string Details(const RunOptions& options, const CrashPoint& point, const Cr
         "  Without --check, the command must recover and exit 0. If it may stop with an error, "
         "verify its data with --check.\n";
   }
-  return details + "  output: " + text::Printable(folder) + kCommandOutput + "\n";
+  return fmt::format("{}  output: {}{}\n  repeat it with: {}\n", details, text::Printable(folder),
+                     kCommandOutput, RepeatCommand(options, point));
 }
 
-std::string ResultText(Verdict verdict, CallKind kind, const CrashRun& run) {
-  const auto made =
-      static_cast<std::uint64_t>(std::ranges::count_if(run.calls(), [kind](const CallRecord& call) {
-        return call.kind() == kind && call.number() != 0;
-      }));
+std::string ResultText(Verdict verdict, const CrashPoint& point, const CrashRun& run) {
+  const auto made = static_cast<std::uint64_t>(std::ranges::count_if(
+      run.calls(), [&point](const CallRecord& call) { return point.Counts(call); }));
+  const std::string counted = point.name.empty() ? NameOf(point.kind) : "such call";
   switch (verdict) {
     case Verdict::kPassed:
       return run.exit_code() == 0 ? "ok"
@@ -122,9 +136,8 @@ std::string ResultText(Verdict verdict, CallKind kind, const CrashRun& run) {
     case Verdict::kNotReached:
       break;
   }
-  return fmt::format(
-      "NOT REACHED (exit {} after {})", run.exit_code(),
-      text::Plural(made, NameOf(kind).c_str(), kind == crashtest::WATCH ? "es" : "s"));
+  return fmt::format("NOT REACHED (exit {} after {})", run.exit_code(),
+                     text::Plural(made, counted.c_str(), counted == "watch" ? "es" : "s"));
 }
 
 /// Returns the last line that the failed check, or else the command, has printed.
@@ -178,20 +191,28 @@ PointReport ReportPoint(const RunOptions& options, const CrashPoint& point, cons
   report.fault = point.fault;
   report.is_injected = run.is_reached() && run.skipped().empty();
   report.verdict = Judge(options, run);
-  report.title = call == nullptr
-                     ? fmt::format("{} {}{}, fault {}", NameOf(point.kind), point.number,
-                                   point.name.empty() ? "" : ", " + point.name, row.name)
+  report.title = call == nullptr && !point.name.empty()
+                     ? fmt::format("{}, occurrence {}, fault {}", text::Printable(point.name),
+                                   point.occurrence, row.name)
+                 : call == nullptr
+                     ? fmt::format("{} {}, fault {}", NameOf(point.kind), point.number, row.name)
                      : fmt::format("{} {}{}: {}", NameOf(call->kind()), call->number(),
                                    call->kind() == crashtest::KEEP_ALIVE ? "" : ", " + call->name(),
                                    run.revoked_ttl() == 0
                                        ? row.effect
                                        : fmt::format("held until the test revokes a lease of {} s",
                                                      run.revoked_ttl()));
-  report.result = ResultText(report.verdict, point.kind, run);
+  report.result = ResultText(report.verdict, point, run);
   if (report.is_failure()) {
     report.details = Details(options, point, run, folder);
-    report.repeat = "  repeat it with: " + RepeatCommand(options, point) + "\n";
-    report.last_line = LastLineOfFailure(run, folder);
+    report.summary = fmt::format("  output: {}{}\n  repeat it with: {}\n", text::Printable(folder),
+                                 kCommandOutput, PointOptions(point));
+    // A command beside a service only observes it, so its output does not tell two causes apart.
+    const std::string last_line = LastLineOfFailure(run, folder);
+    report.symptom = last_line.empty()
+                         ? ""
+                         : fmt::format("{} {} {} {}", row.name, report.result,
+                                       options.services.empty() ? "" : point.name, last_line);
     std::ofstream(folder + "/calls.log") << CallTable(run, options.endpoints, true);
   }
   report.test_name = fmt::format("{}:{} {}{}", point.occurrence, row.name, point.name,
@@ -224,10 +245,11 @@ std::string LastLinesOf(const std::string& path) {
   file.seekg(std::max<std::streamoff>(file.tellg() - kOutputTailBytes, 0));
   std::deque<std::string> lines;
   for (std::string line; std::getline(file, line);) {
+    RemoveColours(&line);
     line.erase(line.find_last_not_of("\r\t ") + 1);
-    if (!line.empty()) {
-      lines.push_back(line.size() > kOutputLineBytes ? line.substr(0, kOutputLineBytes) + "..."
-                                                     : line);
+    line = line.size() > kOutputLineBytes ? line.substr(0, kOutputLineBytes) + "..." : line;
+    if (!line.empty() && (lines.empty() || lines.back() != line)) {
+      lines.push_back(line);
     }
   }
   std::string shown;

@@ -18,11 +18,11 @@ struct PointReport {
   Fault fault = Fault::kBefore;
   bool is_injected = false;
   Verdict verdict = Verdict::kPassed;
-  std::string title;      ///< The call and the fault.
-  std::string result;     ///< As in "FAILED (exit 1)".
-  std::string details;    ///< Indented lines that explain a failure; empty if there is none.
-  std::string repeat;     ///< The line with the command that repeats a failure.
-  std::string last_line;  ///< Of the output of a failure.
+  std::string title;    ///< The call and the fault.
+  std::string result;   ///< As in "FAILED (exit 1)".
+  std::string details;  ///< Indented lines that explain a failure; empty if there is none.
+  std::string summary;  ///< Replaces the details if an earlier failure has the same symptom.
+  std::string symptom;  ///< The fault and how the output ends; empty if there is no output.
   std::string test_name;
   Micros took = 0;
   text::Json json;

@@ -338,15 +338,15 @@ class Crashtest {
       Discard(folder);
     }
     const auto equal = std::ranges::find_if(reports_, [&report](const PointReport& earlier) {
-      return earlier.fault == report.fault && !report.last_line.empty() &&
-             earlier.last_line == report.last_line;
+      return !report.symptom.empty() && earlier.symptom == report.symptom;
     });
     if (!options_.json || report.is_failure()) {
       *(options_.json ? streams_.err : streams_.out)
           << report.title << " ... " << report.result << "\n"
-          << (equal == reports_.end() ? report.details
-                                      : "  the output ends as it did at " + equal->title + "\n")
-          << report.repeat << std::flush;
+          << (equal == reports_.end()
+                  ? report.details
+                  : "  the output ends as it did at " + equal->title + "\n" + report.summary)
+          << std::flush;
     }
     reports_.push_back(std::move(report));
     const std::size_t left = plan_.points.size() - reports_.size();

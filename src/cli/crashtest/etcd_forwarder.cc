@@ -62,9 +62,9 @@ Status ExportEtcdForwarder(const std::string& folder, std::uint16_t etcd_port) {
   const std::string program = std::filesystem::read_symlink("/proc/self/exe", ignored);
   const std::string path = folder + "/etcd";
   // envtest discards the output of its etcd, so errors go to the command's output.
-  const std::string script = fmt::format(
-      "#!/bin/sh\nexec {} crashtest {} {} -- \"$@\" 2>>{}\n", offline::ShellWord(program),
-      kForwardOption, etcd_port, offline::ShellWord(folder + kCommandOutput));
+  const std::string script = fmt::format("#!/bin/sh\nexec {} crashtest {} {} -- \"$@\" 2>>{}\n",
+                                         offline::ShellWord(program), kForwardOption, etcd_port,
+                                         offline::ShellWord(folder + kCommandOutput));
   const system::FileError error = system::CreateFile(path, script, 0700);
   ::setenv("TEST_ASSET_ETCD", path.c_str(), 1);
   return error.number == 0 ? Status::Ok() : storage::SystemError("create", path, error.number);

@@ -54,7 +54,7 @@ std::string JUnitXml(const JUnitSuite& suite, const std::vector<PointReport>& re
         report.is_failure()                   ? "failure"
         : report.verdict == Verdict::kSkipped ? "skipped"
                                               : "",
-        report.title + " ... " + report.result, report.details + report.repeat);
+        report.title + " ... " + report.result, report.details);
   }
   for (const auto& [fault, reason] : suite.untried) {
     add(fmt::format("fault {}", RowOf(fault).name), 0, "skipped", "not tried: " + reason, "");

@@ -6,7 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/crashtest/crash_run.h"
+#include "cli/crashtest/application.h"
+#include "cli/crashtest/run_options.h"
 #include "cli/crashtest/test_cluster.h"
 
 namespace cairn::cli {
