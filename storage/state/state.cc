@@ -93,15 +93,10 @@ void State::Impl::Freeze() {
 }
 
 rocksdb::Status State::Impl::PickUp(bool wait) {
-  if (frozen == nullptr) {
+  if (frozen == nullptr || (!wait && !writer->Idle())) {
     return rocksdb::Status::OK();
   }
-  if (wait) {
-    writer->Wait();
-  } else if (!writer->Idle()) {
-    return rocksdb::Status::OK();
-  }
-  rocksdb::Status status = writer->last();
+  rocksdb::Status status = writer->Wait();
   if (status.ok()) {
     written.push_front(std::exchange(frozen, nullptr));
     // An older overlay is of use only below all newer ones.

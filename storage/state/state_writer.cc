@@ -1,5 +1,7 @@
 #include "storage/state/state_writer.h"
 
+#include <chrono>
+#include <optional>
 #include <utility>
 
 #include "base/common/check.h"
@@ -113,60 +115,44 @@ rocksdb::Status RemoveIncoming(rocksdb::Env* env, const std::string& path) {
   return exists.ok() ? env->DeleteFile(file) : exists;
 }
 
-StateWriter::StateWriter(rocksdb::DB* db, std::string path)
-    : db_(db), path_(std::move(path)), thread_([this] { Run(); }) {
+StateWriter::StateWriter(rocksdb::DB* db, std::string path) : db_(db), path_(std::move(path)) {
+  worker_.Post([] {});  // If the system refuses the thread, the start fails, and not a later write.
   UpdateTallies();
 }
 
-StateWriter::~StateWriter() {
-  {
-    const std::lock_guard<std::mutex> lock(mutex_);
-    stop_ = true;
-  }
-  changed_.notify_all();
-  thread_.join();
-}
-
 void StateWriter::Start(std::shared_ptr<const Overlay> frozen) {
-  const std::lock_guard<std::mutex> lock(mutex_);
-  CAIRN_CHECK(job_ == nullptr, "one overlay is written at a time");
-  job_ = std::move(frozen);
-  changed_.notify_all();
+  CAIRN_CHECK(Idle(), "one overlay is written at a time");
+  const auto result = std::make_shared<std::promise<rocksdb::Status>>();
+  written_ = result->get_future();
+  worker_.Post([this, result, overlay = std::move(frozen)] {
+    error_ = error_.ok() ? WriteOut(db_, path_, *overlay) : error_;
+    UpdateTallies();
+    result->set_value(error_);
+  });
 }
 
 bool StateWriter::Idle() const {
-  const std::lock_guard<std::mutex> lock(mutex_);
-  return job_ == nullptr;
+  return !written_.valid() ||
+         written_.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
 }
 
-void StateWriter::Wait() {
-  std::unique_lock<std::mutex> lock(mutex_);
-  changed_.wait(lock, [this] { return job_ == nullptr; });
-}
-
-rocksdb::Status StateWriter::last() const {
-  const std::lock_guard<std::mutex> lock(mutex_);
-  return last_;
+rocksdb::Status StateWriter::Wait() const {
+  return written_.valid() ? written_.get() : rocksdb::Status::OK();
 }
 
 void StateWriter::Discard(std::shared_ptr<const Overlay> garbage) {
-  const std::lock_guard<std::mutex> lock(mutex_);
-  garbage_.push_back(std::move(garbage));
-  changed_.notify_all();
+  worker_.Post([dropped = std::move(garbage)] {});
 }
 
 void StateWriter::DeferMerges(bool defer) {
-  const std::lock_guard<std::mutex> lock(mutex_);
-  defer_merges_ = defer;
-  changed_.notify_all();
+  worker_.Post([this, defer] { error_ = error_.ok() ? SetMerging(db_, defer) : error_; });
 }
 
 std::shared_ptr<const Tallies> StateWriter::tallies() {
   const std::uint64_t version = VersionOfFiles(db_);
   const std::lock_guard<std::mutex> lock(mutex_);
-  if (version != tallied_version_) {
-    wants_tallies_ = true;
-    changed_.notify_all();
+  if (version != tallied_version_ && !std::exchange(wants_tallies_, true)) {
+    worker_.Post([this] { UpdateTallies(); });
   }
   return tallies_;
 }
@@ -177,42 +163,7 @@ void StateWriter::UpdateTallies() {
   const std::lock_guard<std::mutex> lock(mutex_);
   tallies_ = std::move(tallies);
   tallied_version_ = version;
-}
-
-void StateWriter::Run() {
-  std::unique_lock<std::mutex> lock(mutex_);
-  while (true) {
-    changed_.wait(lock, [this] {
-      return stop_ || job_ != nullptr || !garbage_.empty() || defer_merges_.has_value() ||
-             wants_tallies_;
-    });
-    std::vector<std::shared_ptr<const Overlay>> garbage = std::exchange(garbage_, {});
-    if (!garbage.empty()) {
-      lock.unlock();
-      garbage.clear();
-      lock.lock();
-    } else if (const std::optional<bool> defer = std::exchange(defer_merges_, std::nullopt)) {
-      lock.unlock();
-      rocksdb::Status status = last_.ok() ? SetMerging(db_, *defer) : last_;
-      lock.lock();
-      last_ = std::move(status);
-    } else if (job_ != nullptr) {
-      const std::shared_ptr<const Overlay> job = job_;
-      lock.unlock();
-      rocksdb::Status status = last_.ok() ? WriteOut(db_, path_, *job) : last_;
-      UpdateTallies();
-      lock.lock();
-      last_ = std::move(status);
-      job_.reset();
-      changed_.notify_all();
-    } else if (std::exchange(wants_tallies_, false)) {
-      lock.unlock();
-      UpdateTallies();
-      lock.lock();
-    } else {
-      return;
-    }
-  }
+  wants_tallies_ = false;
 }
 
 }  // namespace cairn::storage

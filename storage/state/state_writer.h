@@ -13,14 +13,13 @@
 // without a log, and from there in one flush. Each large value is then written to a file of its own
 // kind once, and merges do not copy it.
 
-#include <condition_variable>
+#include <cstdint>
+#include <future>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <string>
-#include <thread>
-#include <vector>
 
+#include "base/system/worker.h"
 #include "rocksdb/db.h"
 #include "storage/state/state_overlay.h"
 #include "storage/state/tallies.h"
@@ -31,8 +30,8 @@ class StateWriter {
  public:
   /// `db` is not owned and must outlive this object. `path` is its directory.
   StateWriter(rocksdb::DB* db, std::string path);
-  /// Waits for the current write.
-  ~StateWriter();
+  /// Waits for all jobs, including a write that has not begun.
+  ~StateWriter() { worker_.Await(); }
   StateWriter(const StateWriter&) = delete;
   StateWriter& operator=(const StateWriter&) = delete;
 
@@ -40,9 +39,8 @@ class StateWriter {
   void Start(std::shared_ptr<const Overlay> frozen);
   /// Nothing is being written.
   [[nodiscard]] bool Idle() const;
-  void Wait();
-  /// The first error of the writer, if any. Requires: idle.
-  [[nodiscard]] rocksdb::Status last() const;
+  /// Waits until the last overlay is written, and returns the writer's first error up to then, if any.
+  [[nodiscard]] rocksdb::Status Wait() const;
   /// Frees the overlay on the writer's thread, because that takes milliseconds, which the loop
   /// can't spare.
   void Discard(std::shared_ptr<const Overlay> garbage);
@@ -53,22 +51,17 @@ class StateWriter {
   [[nodiscard]] std::shared_ptr<const Tallies> tallies();
 
  private:
-  void Run();
   void UpdateTallies();
 
   rocksdb::DB* db_;
   std::string path_;
-  mutable std::mutex mutex_;
-  std::condition_variable changed_;
-  std::shared_ptr<const Overlay> job_;
-  std::vector<std::shared_ptr<const Overlay>> garbage_;
-  std::optional<bool> defer_merges_;
+  std::shared_future<rocksdb::Status> written_;  // Invalid before the first write.
+  rocksdb::Status error_;                        // Only jobs use it.
+  std::mutex mutex_;                             // For the next three.
   std::shared_ptr<const Tallies> tallies_;
   std::uint64_t tallied_version_ = 0;  // RocksDB's number for the files of `tallies_`.
   bool wants_tallies_ = false;
-  rocksdb::Status last_;
-  bool stop_ = false;
-  std::thread thread_;  // Declared last, because it uses all the others.
+  system::Worker worker_;  // Declared last: it uses the other members.
 };
 
 /// The file to which an overlay is written before it is ingested. RocksDB does not take its name

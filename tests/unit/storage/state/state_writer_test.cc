@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <future>
+
 #include "storage/files/db_out_ptr.h"
 #include "storage/state/state_files.h"
 #include "tests/unit/storage/temp_directory.h"
@@ -44,12 +46,11 @@ TEST_F(StateWriterTest, WhenItIsIdleTheDatabaseHasWhatTheOverlaysChanged) {
   StateWriter writer(db_.get(), path_);
   EXPECT_TRUE(writer.Idle());
   writer.Start(Changes("first"));
-  writer.Wait();
+  ASSERT_TRUE(writer.Wait().ok());
   EXPECT_TRUE(writer.Idle());
   EXPECT_EQ(Get("first"), "value of first");
   writer.Start(Changes("second", "first"));
-  writer.Wait();
-  EXPECT_TRUE(writer.last().ok()) << writer.last().ToString();
+  EXPECT_TRUE(writer.Wait().ok()) << writer.Wait().ToString();
   EXPECT_EQ(Get("second"), "value of second");
   EXPECT_EQ(Get("first"), "");
 }
@@ -59,14 +60,27 @@ TEST_F(StateWriterTest, ItEndsWhenWhatItWasGivenIsWritten) {
   EXPECT_EQ(Get("key"), "value of key");
 }
 
+// The loop polls Idle and calls Wait, and must not wait for the milliseconds that freeing an overlay takes.
+TEST_F(StateWriterTest, FreeingAnOverlayDoesNotCountAsAWrite) {
+  std::promise<void> released;
+  StateWriter writer(db_.get(), path_);
+  writer.Start(Changes("key"));
+  ASSERT_TRUE(writer.Wait().ok());
+  writer.Discard({nullptr, [release = released.get_future().share()](const Overlay* /*none*/) {
+                    release.wait();
+                  }});
+  EXPECT_TRUE(writer.Idle());
+  EXPECT_TRUE(writer.Wait().ok());
+  released.set_value();
+}
+
 TEST_F(StateWriterTest, AFileThatACrashLeftIsRemovedAndNotWrittenInto) {
   const std::string table = dir_.Sub("a table of the database");
   WriteFile(table, "precious");
   std::filesystem::create_hard_link(table, IncomingFile(path_));
   StateWriter writer(db_.get(), path_);
   writer.Start(Changes("key"));
-  writer.Wait();
-  EXPECT_TRUE(writer.last().ok()) << writer.last().ToString();
+  EXPECT_TRUE(writer.Wait().ok()) << writer.Wait().ToString();
   EXPECT_EQ(Get("key"), "value of key");
   EXPECT_EQ(ReadFile(table), "precious");
 }
@@ -85,8 +99,7 @@ TEST_F(StateWriterTest, OldLargeValuesDoNotFillTheDisk) {
     }
     overlay->Settle();
     writer.Start(overlay);
-    writer.Wait();
-    ASSERT_TRUE(writer.last().ok()) << writer.last().ToString();
+    ASSERT_TRUE(writer.Wait().ok()) << writer.Wait().ToString();
     ASSERT_TRUE(db_->CompactRange({}, nullptr, nullptr).ok());
   }
   std::uint64_t bytes = 0;
@@ -95,7 +108,7 @@ TEST_F(StateWriterTest, OldLargeValuesDoNotFillTheDisk) {
   // With small changes, too, the collection ends when enough is collected.
   for (int round = 0; round < kRounds; ++round) {
     writer.Start(Changes("small"));
-    writer.Wait();
+    ASSERT_TRUE(writer.Wait().ok());
     ASSERT_TRUE(db_->CompactRange({}, nullptr, nullptr).ok());
   }
   EXPECT_FALSE(db_->GetOptions().enable_blob_garbage_collection);
@@ -109,8 +122,7 @@ TEST(StateWriterErrorTest, AfterAnErrorNothingMoreIsWritten) {
   StateWriter writer(db.get(), path);
   for (int attempt = 0; attempt < 2; ++attempt) {
     writer.Start(Changes("key"));
-    writer.Wait();
-    EXPECT_FALSE(writer.last().ok());
+    EXPECT_FALSE(writer.Wait().ok());
     std::filesystem::remove(IncomingFile(path));
   }
   std::string value;
