@@ -1,7 +1,6 @@
 #include "node/health/disk_meter.h"
 
 #include <algorithm>
-#include <chrono>
 #include <string>
 #include <utility>
 
@@ -25,39 +24,33 @@ DiskMeter::DiskMeter(const DurableState* durable) : durable_(durable) {
     use_.live = file->index()->file_bytes();
   }
   MeasureFolders();
-  thread_ = std::thread([this] { Run(); });
-}
-
-DiskMeter::~DiskMeter() {
-  {
-    const std::lock_guard lock(mutex_);
-    leave_ = true;
-  }
-  changed_.notify_one();
-  thread_.join();
+  worker_.Post([] {});  // If the system refuses the thread, the start fails, and not a later tick.
 }
 
 void DiskMeter::Look(Micros now) {
-  if (noting_ == nullptr) {
-    const std::lock_guard lock(mutex_);
-    if (reading_ != nullptr || weighed_ == durable_->machine->applied()) {
-      return;
-    }
-    // A new base that is much smaller shows that the last result is outdated.
-    const Slot base = durable_->base->slot();
-    const bool has_shrunk = std::exchange(base_, base) != base &&
-                            2 * durable_->base->get()->index()->file_bytes() < rows_.value_or(0);
-    if (now < weigh_at_ && !has_shrunk) {
-      return;
-    }
+  if (worker_.IsBusy()) {
+    return;
+  }
+  if (weight_ == nullptr && IsWeighingDue(now)) {
     weighed_ = durable_->machine->applied();
-    noting_ = std::make_unique<storage::StateWeight>(durable_->state.get());
+    weight_ = std::make_unique<storage::StateWeight>(durable_->state.get());
   }
-  if (noting_->NoteSome()) {
-    const std::lock_guard lock(mutex_);
-    reading_ = std::move(noting_);
-    changed_.notify_one();
+  if (weight_ != nullptr && weight_->NoteSome()) {
+    worker_.Post([this] { Weigh(0); });
+  } else if (now >= measure_at_) {
+    worker_.Post([this] { MeasureFolders(); });
   }
+}
+
+bool DiskMeter::IsWeighingDue(Micros now) {
+  if (weighed_ == durable_->machine->applied()) {
+    return false;
+  }
+  // A new base that is much smaller shows that the last result is outdated.
+  const Slot base = durable_->base->slot();
+  const bool has_shrunk = std::exchange(base_, base) != base &&
+                          2 * durable_->base->get()->index()->file_bytes() < rows_.value_or(0);
+  return now >= weigh_at_ || has_shrunk;
 }
 
 api::DiskUse DiskMeter::use() const {
@@ -91,33 +84,23 @@ void DiskMeter::MeasureFolders() {
   differed_ = differed;
 }
 
-void DiskMeter::Run() {
-  Micros took = 0;  // by the weighing in progress
-  for (std::unique_lock lock(mutex_);;) {
-    const Micros rest = measure_at_ - std::min(measure_at_, system::MonotonicNow());
-    changed_.wait_for(lock, std::chrono::microseconds(rest),
-                      [this] { return leave_ || reading_ != nullptr; });
-    if (leave_) {
-      return;
-    }
-    storage::StateWeight* const weight = reading_.get();
-    lock.unlock();
-    if (system::MonotonicNow() >= measure_at_) {
-      MeasureFolders();
-    }
-    const Micros began = system::ThreadTime();
-    const bool is_done = weight != nullptr && weight->ReadSome();
-    took += weight != nullptr ? system::ThreadTime() - began : 0;
-    lock.lock();
-    if (is_done) {
-      if (weight->bytes()) {
-        rows_ = weight->bytes();
-        keys_ = weight->keys();
-      }
-      weigh_at_ = NextMeasurement(std::exchange(took, 0));
-      reading_.reset();
-    }
+void DiskMeter::Weigh(Micros took) {
+  if (system::MonotonicNow() >= measure_at_) {
+    MeasureFolders();
   }
+  const Micros began = system::ThreadTime();
+  const bool is_done = weight_->ReadSome();
+  took += system::ThreadTime() - began;
+  if (!is_done) {
+    return worker_.Post([this, took] { Weigh(took); });
+  }
+  if (weight_->bytes()) {
+    const std::lock_guard lock(mutex_);
+    rows_ = weight_->bytes();
+    keys_ = weight_->keys();
+  }
+  weigh_at_ = NextMeasurement(took);
+  weight_.reset();
 }
 
 }  // namespace cairn::node

@@ -4,14 +4,13 @@
 // changed. Each of the two takes half a percent of a processor at most, so a large state is weighed rarely.
 
 #include <atomic>
-#include <condition_variable>
 #include <cstdint>
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <thread>
 
 #include "api/status_report.h"
+#include "base/system/worker.h"
 #include "node/durable_state.h"
 #include "storage/state/state_weight.h"
 
@@ -21,9 +20,6 @@ class DiskMeter {
  public:
   /// Measures the folders once before it returns. `durable` must outlive this object.
   explicit DiskMeter(const DurableState* durable);
-  ~DiskMeter();
-  DiskMeter(const DiskMeter&) = delete;
-  DiskMeter& operator=(const DiskMeter&) = delete;
 
   /// Once a tick, on the thread that uses the state. `now` is monotonic.
   void Look(Micros now);
@@ -36,27 +32,27 @@ class DiskMeter {
   [[nodiscard]] Slot differed() const;
 
  private:
-  void Run();
+  [[nodiscard]] bool IsWeighingDue(Micros now);
+  /// Reads one chunk of the state, and posts the next as a new job, so that a shutdown waits for one chunk
+  /// only. `took` is the processor time of the earlier chunks.
+  void Weigh(Micros took);
   void MeasureFolders();
 
   const DurableState* durable_;
   // Of the loop.
   std::optional<Slot> weighed_;  // the applied slot when the last weighing began
   Slot base_ = 0;                // at the last look
-  std::unique_ptr<storage::StateWeight> noting_;
-  // Of the thread.
+  // The loop uses these three only while the worker is idle.
+  std::unique_ptr<storage::StateWeight> weight_;
   Micros measure_at_ = 0;
+  Micros weigh_at_ = 0;
   std::atomic<std::uint64_t> keys_ = 0;
 
   mutable std::mutex mutex_;  // for what follows
-  std::condition_variable changed_;
-  bool leave_ = false;
-  std::unique_ptr<storage::StateWeight> reading_;  // the thread's, while it is set
-  Micros weigh_at_ = 0;
   api::DiskUse use_;
   std::optional<std::uint64_t> rows_;  // the result of the last weighing
   Slot differed_ = 0;
-  std::thread thread_;
+  system::Worker worker_;  // Declared last: it uses the other members.
 };
 
 }  // namespace cairn::node
