@@ -3,10 +3,12 @@
 // so that no other thread blocks.
 
 #include <condition_variable>
+#include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <mutex>
+
+#include "base/system/worker.h"
 
 namespace cairn::cli {
 
@@ -15,8 +17,6 @@ class PatientWriter {
   /// Starts the thread, which runs until the process ends, because it can't be stopped while it
   /// waits for the reader. So the object must live as long.
   PatientWriter();
-  PatientWriter(const PatientWriter&) = delete;
-  PatientWriter& operator=(const PatientWriter&) = delete;
 
   /// `lost`: the number of calls that were dropped directly before this one.
   using Call = std::function<void(std::uint64_t lost)>;
@@ -26,18 +26,12 @@ class PatientWriter {
   void Write(Call write, bool await);
 
  private:
-  void Run();
-
   std::mutex mutex_;
-  std::condition_variable given_;
   std::condition_variable done_;
-  struct Waiting {
-    Call write;
-    std::uint64_t lost = 0;
-  };
-  std::deque<Waiting> waiting_;  // the first one may be running
+  std::size_t waiting_ = 0;  // The queued calls, including the running one.
   bool stands_still_ = false;
   std::uint64_t lost_ = 0;  // since the last one in the queue
+  system::Worker worker_;
 };
 
 }  // namespace cairn::cli
