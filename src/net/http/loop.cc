@@ -2,19 +2,20 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
+#include <boost/asio/basic_waitable_timer.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <csignal>
 #include <exception>
 #include <future>
-#include <map>
 #include <mutex>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "base/system/clock.h"
@@ -35,7 +36,21 @@ void RunJob(const Loop::Job& job) {
   }
 }
 
+/// Loop::now() as a clock for Asio. Unlike steady_clock, it advances while the machine is suspended.
+struct LoopClock {
+  using duration = std::chrono::microseconds;
+  using time_point = std::chrono::time_point<LoopClock, duration>;
+  static time_point now() { return time_point(duration(Loop::now())); }
+};
+
 }  // namespace
+
+struct Loop::Timer::State {
+  explicit State(asio::io_context* context) : timer(*context) {}
+
+  asio::basic_waitable_timer<LoopClock> timer;
+  Job job;
+};
 
 struct Loop::State {
   void Run() {
@@ -59,57 +74,26 @@ struct Loop::State {
     }
     for (int round = 0; round < kDeferredRounds && !deferred.empty(); ++round) {
       running.swap(deferred);
-      RunAll();
+      for (const Job& job : running) {
+        RunJob(job);
+      }
+      running.clear();
     }
-    SetAlarm();
   }
 
-  void RunAll() {
-    for (const Job& job : running) {
+  /// Every handler of Asio runs its job through this function, so that Stop can empty Asio's queue.
+  void RunUnlessStopped(const Job& job) const {
+    if (!stopped) {
       RunJob(job);
     }
-    running.clear();
   }
 
-  void RunPosted() {
-    {
-      const std::lock_guard lock(mutex);
-      running.swap(posted);
-    }
-    RunAll();
-  }
-
-  /// One system timer serves all timers. It is only ever moved forward, so most cost no system call.
-  void SetAlarm() {
-    if (timers.empty() || (alarm_at != 0 && alarm_at <= timers.begin()->first.first)) {
-      return;
-    }
-    alarm_at = timers.begin()->first.first;
-    alarm.expires_after(std::chrono::microseconds(alarm_at - std::min(alarm_at, now())));
-    alarm.async_wait([this](const boost::system::error_code& error) {
-      if (!error) {
-        RunTimers();
-      }
-    });
-  }
-
-  void RunTimers() {
-    alarm_at = 0;
-    for (const Micros due = now(); !timers.empty() && timers.begin()->first.first < due;) {
-      RunJob(timers.extract(timers.begin()).mapped());
-    }
-  }
-
-  asio::io_context context{1};
-  asio::steady_timer alarm{context};
-  Micros alarm_at = 0;  // 0: it is not set
-  std::map<std::pair<Micros, std::uint64_t>, Job> timers;
-  std::uint64_t last_timer = 0;
+  // With a concurrency hint of 1, other threads could overtake a job that this thread has posted.
+  asio::io_context context;
   std::vector<Job> deferred;
   std::vector<Job> running;
-  std::mutex mutex;  // for the next two
-  std::vector<Job> posted;
-  bool stopped = false;
+  std::mutex mutex;      // Orders Post and Stop.
+  bool stopped = false;  // Set after the thread has ended.
   std::thread thread;
 };
 
@@ -120,17 +104,11 @@ Loop::Loop() : state_(std::make_unique<State>()) {
 Loop::~Loop() { Stop(); }
 
 void Loop::Post(Job job) {
-  {
-    const std::lock_guard lock(state_->mutex);
-    if (state_->stopped) {
-      return;
-    }
-    state_->posted.push_back(std::move(job));
-    if (state_->posted.size() > 1) {
-      return;
-    }
+  const std::lock_guard lock(state_->mutex);
+  if (!state_->stopped) {
+    asio::post(state_->context,
+               [loop = state_.get(), posted = std::move(job)] { loop->RunUnlessStopped(posted); });
   }
-  asio::post(state_->context, [state = state_.get()] { state->RunPosted(); });
 }
 
 void Loop::Call(const Job& job) {
@@ -146,54 +124,48 @@ void Loop::Stop() {
   }
   state_->context.stop();
   state_->thread.join();
-  std::vector<Job> posted;
   {
     const std::lock_guard lock(state_->mutex);
     state_->stopped = true;
-    posted.swap(state_->posted);
   }
-  posted.clear();
-  // What a job owns may cancel timers and defer jobs while it is destroyed.
-  while (!state_->timers.empty() || !state_->deferred.empty()) {
-    (void)std::exchange(state_->timers, {});
+  state_->context.restart();
+  state_->context.poll();
+  // What a job owns may defer other jobs while it is destroyed.
+  while (!state_->deferred.empty()) {
     (void)std::exchange(state_->deferred, {});
   }
 }
 
 Loop::Timer Loop::After(Micros delay, Job job) {
   constexpr Micros kLongest = Micros{365} * 24 * 3600 * kSecond;
-  Timer timer;
-  timer.loop_ = this;
-  timer.key_ = {now() + std::min(delay, kLongest), ++state_->last_timer};
-  state_->timers.emplace(timer.key_, std::move(job));
-  return timer;
+  Timer handle;
+  handle.state_ = std::make_shared<Timer::State>(&state_->context);
+  handle.state_->job = std::move(job);
+  handle.state_->timer.expires_after(LoopClock::duration(std::min(delay, kLongest)));
+  // Asio also calls the handler of a cancelled timer, and reports no error if it had already expired.
+  handle.state_->timer.async_wait(
+      [loop = state_.get(), weak = std::weak_ptr(handle.state_)](const boost::system::error_code&) {
+        if (const auto state = weak.lock()) {
+          loop->RunUnlessStopped(std::exchange(state->job, nullptr));
+        }
+      });
+  return handle;
 }
 
 void Loop::Defer(Job job) { state_->deferred.push_back(std::move(job)); }
 
 Micros Loop::now() { return system::MonotonicNow(); }
 
-Loop::Timer& Loop::Timer::operator=(Timer&& other) noexcept {
-  Cancel();
-  loop_ = std::exchange(other.loop_, nullptr);
-  key_ = other.key_;
-  return *this;
-}
-
-void Loop::Timer::Cancel() {
-  if (Loop* const loop = std::exchange(loop_, nullptr)) {
-    (void)loop->state_->timers.extract(key_);  // the job is destroyed after it has left the map
-  }
-}
-
 struct Watcher::State {
+  const Loop::State* loop;
   asio::posix::stream_descriptor descriptor;
   std::array<Loop::Job, 3> jobs = {};
 };
 
 Watcher::Watcher(Loop* loop, int fd) : fd_(fd) {
   try {
-    state_ = std::make_shared<State>(State{asio::posix::stream_descriptor(loop->state_->context)});
+    state_ = std::make_shared<State>(
+        State{loop->state_.get(), asio::posix::stream_descriptor(loop->state_->context)});
     state_->descriptor.assign(fd);
   } catch (const std::exception&) {
     ::close(fd);
@@ -217,7 +189,7 @@ void Watcher::Wait(For what, Loop::Job job) {
   state_->descriptor.async_wait(
       kKinds.at(index), [weak = std::weak_ptr(state_), index](const boost::system::error_code&) {
         if (const auto state = weak.lock()) {
-          RunJob(std::exchange(state->jobs.at(index), nullptr));
+          state->loop->RunUnlessStopped(std::exchange(state->jobs.at(index), nullptr));
         }
       });
   state_->jobs.at(index) = std::move(job);

@@ -1,10 +1,8 @@
 #pragma once
 // A thread that serves sockets, timers and posted jobs, one at a time. Nothing on it may wait.
 
-#include <cstdint>
 #include <functional>
 #include <memory>
-#include <utility>
 
 #include "base/common/types.h"
 
@@ -14,20 +12,18 @@ class Loop {
  public:
   using Job = std::function<void()>;
 
-  /// Cancels its job when it is destroyed or assigned to. It must not outlive the loop.
+  /// Owns its job, and cancels it when it is destroyed or assigned to. It must not outlive the loop.
   class Timer {
    public:
     Timer() = default;
-    ~Timer() { Cancel(); }
-    Timer(Timer&& other) noexcept
-        : loop_(std::exchange(other.loop_, nullptr)), key_(std::move(other.key_)) {}
-    Timer& operator=(Timer&& other) noexcept;
-    void Cancel();
+    Timer(Timer&&) noexcept = default;
+    Timer& operator=(Timer&&) noexcept = default;
+    void Cancel() { state_.reset(); }
 
    private:
     friend class Loop;
-    Loop* loop_ = nullptr;
-    std::pair<Micros, std::uint64_t> key_;  // when it is due, and a serial number
+    struct State;
+    std::shared_ptr<State> state_;  // The only owner, except while the job runs.
   };
 
   /// Starts the thread.
@@ -37,20 +33,20 @@ class Loop {
   Loop& operator=(const Loop&) = delete;
 
   // For any thread.
-  /// Runs the job on the loop's thread, in the order of posting. Jobs that wait share one turn.
+  /// Runs the job on the loop's thread, in the order of posting.
   void Post(Job job);
 
   // For other threads than the loop's.
   /// Posts the job and waits until it has run. Requires: the loop has not stopped.
   void Call(const Job& job);
-  /// Ends the thread and drops all jobs. Stop the loop's servers first. Afterwards the caller may
-  /// destroy what belonged to the thread, timers included.
+  /// Ends the thread, and drops the posted and deferred jobs. Stop the loop's servers first. Afterwards
+  /// the caller may destroy what belonged to the thread, timers included.
   void Stop();
 
   // For the loop's thread.
-  /// Runs the job after `delay`. The job may destroy its own timer. It costs one entry in a map.
+  /// Runs the job after `delay`. The job may destroy its own timer.
   [[nodiscard]] Timer After(Micros delay, Job job);
-  /// Runs the job at the end of this turn. It takes no lock and no system call.
+  /// Runs the job at the end of this turn. Unlike Post, it takes no lock and no poll of the sockets.
   void Defer(Job job);
   /// The monotonic clock.
   [[nodiscard]] static Micros now();

@@ -47,13 +47,59 @@ TEST(HttpLoopTest, AJobThatKeepsDeferringItselfHoldsUpNoOther) {
   loop.Stop();
 }
 
+TEST(HttpLoopTest, AnotherThreadDoesNotOvertakeAJobThatTheLoopHasPosted) {
+  Loop loop;
+  std::string order;
+  std::promise<void> first_is_posted;
+  std::promise<void> second_is_posted;
+  loop.Post([&] {
+    loop.Post([&] { order += "first "; });
+    first_is_posted.set_value();
+    second_is_posted.get_future().wait();
+  });
+  first_is_posted.get_future().wait();
+  loop.Post([&] { order += "second"; });
+  second_is_posted.set_value();
+  loop.Call([] {});
+  loop.Stop();
+  EXPECT_EQ(order, "first second");
+}
+
+TEST(HttpLoopTest, ATimerThatIsCancelledAfterItHasExpiredDoesNotRun) {
+  Loop loop;
+  std::promise<void> done;
+  std::array<Loop::Timer, 3> timers;
+  int runs = 0;
+  loop.Call([&] {
+    // Both have expired when the loop polls next, and whichever runs first cancels the other.
+    const auto cancel_both = [&] {
+      ++runs;
+      timers[0].Cancel();
+      timers[1].Cancel();
+      timers[2] = loop.After(0, [&] { done.set_value(); });
+    };
+    timers[0] = loop.After(0, cancel_both);
+    timers[1] = loop.After(0, cancel_both);
+  });
+  done.get_future().wait();
+  loop.Stop();
+  EXPECT_EQ(runs, 1);
+}
+
 TEST(HttpLoopTest, AStoppedLoopDropsItsJobs) {
   Loop loop;
   const auto owned = std::make_shared<int>();
+  // These jobs renew themselves, so some are waiting whenever the loop stops.
+  Loop::Job posted = [&, owned] { loop.Post(posted); };
+  Loop::Job deferred = [&, owned] { loop.Defer(deferred); };
   Loop::Timer timer;
+  loop.Call(posted);
+  loop.Call(deferred);
   loop.Call([&] { timer = loop.After(3600 * kSecond, [owned] {}); });
   loop.Stop();
   loop.Post([owned] {});
+  posted = deferred = nullptr;
+  timer.Cancel();
   EXPECT_EQ(owned.use_count(), 1);
 }
 
