@@ -106,9 +106,9 @@ struct HeadCall {
   Slot older = 0;  ///< The size of an older head, to compare with; 0: none.
   /// If the cluster has lost its proofs, the leader names the present keys as a recovery.
   bool recover = false;
-  /// Asks for a proof of these entries under the head. An older node sends only the head.
+  /// Asks for a proof of these entries under the head.
   std::optional<EntriesQuery> entries = {};
-  /// The size of the head that the proof must continue (core/chain/audit.h), or 0. An older node ignores it.
+  /// The size of the head that the proof must continue (core/chain/audit.h), or 0.
   Slot after = 0;
 };
 
@@ -121,7 +121,7 @@ struct ReceiptCall {
   Sequence sequence = 0;    ///< the request in it; 0: none.
   bool hash_only = false;   ///< Leave the value out.
   /// To refresh a receipt: the encoded header of its block. The reply proves only this block, for which
-  /// the node needs nothing but its history. An older node sends the whole receipt.
+  /// the node needs nothing but its history.
   std::string header = {};
   /// With `key`: the request that changed the key at this revision. 0: the last one in the block.
   Revision revision = 0;
@@ -186,7 +186,7 @@ struct ChainPart {
 using AccessRules = std::map<std::string, Hash>;
 struct FaultDone {
   std::string words;
-  AccessRules access = {};  ///< Set after a ReloadCall, except by releases up to 0.4.0.
+  AccessRules access = {};  ///< Set after a ReloadCall.
   std::string calls = {};   ///< Set after kIntercept: a crashtest::InterceptedCalls.
 };
 
@@ -212,7 +212,7 @@ struct TracePart {
   bool gap = false;        ///< Events are missing before the first one.
   std::vector<TraceEvent> events = {};
   /// If an injected crash follows the last event: "before sync", "after sync" or "failProcess", and its time
-  /// of day. Nodes up to 0.5 send these fields only to their own HTTP port.
+  /// of day.
   std::string crash = {};
   Micros crash_time = 0;
 };

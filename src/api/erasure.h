@@ -1,6 +1,6 @@
 #pragma once
 // After `cairn prune`, each node erases the pruned values from its files. It reports on that in the notes of
-// its status (status_report.h), which begin as follows. Clients of 0.4 and 0.5 match these beginnings.
+// its status (status_report.h), which begin as follows.
 
 #include <string_view>
 

@@ -50,13 +50,6 @@ struct ManageCall {
 
   [[nodiscard]] bool changes_members() const { return kind >= Kind::kAdd; }
 
-  /// The least cluster version that a program must speak to read this call.
-  [[nodiscard]] ClusterVersion needs() const {
-    return changes_members()       ? kFourthVersion
-           : kind > Kind::kUpgrade ? kThirdVersion
-                                   : kSecondVersion;
-  }
-
   friend bool operator==(const ManageCall&, const ManageCall&) = default;
 };
 

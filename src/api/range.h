@@ -76,7 +76,7 @@ struct RangeCall {
   /// prefixes may name any range, and gets those of its keys that lie in it.
   std::uint64_t lease = 0;
   /// kPresent: an encoded transaction without puts and deletes, which the node runs instead of reading the
-  /// range. The reply is an Answer, as for a write. A node of an older release replies with a RangePart.
+  /// range. The reply is an Answer, as for a write.
   std::string transaction = {};
 };
 inline constexpr std::uint32_t kMostWaitMs = 60'000;

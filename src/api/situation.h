@@ -83,7 +83,7 @@ struct LostProofs {
   friend bool operator==(const LostProofs&, const LostProofs&) = default;
 };
 
-/// The beginning of the note about lost proofs. Clients of 0.3 to 0.5 match it.
+/// The beginning of the note about lost proofs.
 inline constexpr std::string_view kNoProofs = "NO PROOFS: ";
 
 [[nodiscard]] std::string Describe(const LostProofs& lost);

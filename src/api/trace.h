@@ -67,7 +67,7 @@ enum class TraceVerb : std::uint8_t {
   kMoreBlocks,
   kMoreDisk,
   kMoreHeartbeats,
-  // Messages that came with cluster version 2. An older client refuses these numbers.
+  // Further messages between nodes. The numbers of the verbs are part of the protocol.
   kTakeOver,
   kAskAges,
   kTellAges,

@@ -22,7 +22,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Older programs of the same user go on with the file `head`, and fail if they can't read that.
+/// Releases up to 0.6.0 create this file after a change of members. If it exists, it is newer than `head`.
 constexpr const char* kRegroupedHead = "/head-v4";
 
 Status Unusable(const std::string& path, const std::string& why) {
@@ -355,10 +355,8 @@ Status HeadMemory::Take(const chain::Proof& proof, const chain::Proven& proven,
   if (known.kinship != chain::Kinship::kSame) {
     chain::Proof head = proof;
     head.request.reset();
-    head.after = {};  // Older releases read the same file.
     std::string problem =
-        Store(chain::HasRegrouping(proof) ? FolderOf(origin) + kRegroupedHead : PathOf(origin),
-              FormatProof(head),
+        Store(PathOf(origin), FormatProof(head),
               known.size == 0 ? "the check for a rewritten history is off"
                               : "the check for a rewritten history covers only the first " +
                                     std::to_string(known.size) + " blocks");

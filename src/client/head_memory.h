@@ -4,7 +4,7 @@
 //
 //   $XDG_STATE_HOME/cairn/heads/<hash in the cluster key>/       (else ~/.local/state/…)
 //     head                  a proof file, replaced by proofs that continue it only
-//     head-v4               takes its place once a proof has signers that older programs can't read
+//     head-v4               is used instead of `head` if it exists; only releases up to 0.6.0 create it
 //     fork-<size>-<size>    evidence of a fork (core/chain/fork.h)
 //     lost-<size>-<time>    a head whose history a restore has cut: evidence of what was lost
 //   $XDG_STATE_HOME/cairn/heads/<hash of block 1>.key            the cluster key, from its first use on

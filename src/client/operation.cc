@@ -3,31 +3,10 @@
 #include <utility>
 
 #include "api/operation.h"
-#include "api/ops/query.h"
 #include "api/transaction_format.h"
 #include "base/text/text.h"
 
 namespace cairn::client {
-namespace {
-
-/// Returns a key that the transaction compares or gets; null if there is none.
-const std::string* AnyKeyReadBy(const api::Transaction& transaction) {
-  if (!transaction.compares.empty()) {
-    return &transaction.compares.front().keys.from;
-  }
-  const std::string* key = nullptr;
-  const bool found = api::AnyOperation(transaction, [&key](const api::TxnOperation& operation) {
-    if (const auto* const get = std::get_if<api::TxnGet>(&operation)) {
-      key = &get->keys.from;
-    } else if (const auto* const nested = std::get_if<api::Transaction>(&operation)) {
-      key = nested->compares.empty() ? nullptr : &nested->compares.front().keys.from;
-    }
-    return key != nullptr;
-  });
-  return found ? key : nullptr;
-}
-
-}  // namespace
 
 std::string NameOf(const Operation& operation) {
   return operation.write ? api::NameOf(*operation.write) : "get";
@@ -46,17 +25,11 @@ std::optional<api::RangeCall> ReadOnlyCallOf(const Operation& operation) {
     return std::nullopt;
   }
   const Result<api::Transaction> transaction = api::DecodeTransaction(operation.value);
-  const std::string* const key = transaction.ok() && api::IsReadOnly(transaction.value())
-                                     ? AnyKeyReadBy(transaction.value())
-                                     : nullptr;
-  if (key == nullptr) {
+  if (!transaction.ok() || !api::IsReadOnly(transaction.value()) ||
+      operation.value == api::EncodeTransaction({})) {
     return std::nullopt;
   }
-  // An older node ignores the transaction and reads the range, so that is empty and within the caller's rights.
-  api::RangeCall call = ops::RevisionCall(*key);
-  call.count_only = false;
-  call.transaction = operation.value;
-  return call;
+  return api::RangeCall{.transaction = operation.value};
 }
 
 Status Check(const Operation& operation) {

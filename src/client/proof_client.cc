@@ -51,11 +51,6 @@ Result<HeadMemory::Met> ProofClient::Ask(const api::CallBody& call, int depth) {
 
 Status ProofClient::CheckContinues(const std::string& file) {
   const Result<chain::Proof> proof = chain::ParseProof(file);
-  if (proof.ok() && proof->after.size == 0) {
-    return Status::Usage(
-        "the node runs an older release, which ignores --after: upgrade it, or ask another node "
-        "with --node");
-  }
   Status status = proof.ok() ? audit_->Check(proof.value()).status() : proof.status();
   if (status.ok()) {  // The kept file has confirmed these.
     trusted_.recoveries.merge(chain::ClaimedBy(proof.value()).recoveries);
@@ -162,8 +157,8 @@ Result<HeadMemory::Met> ProofClient::Receipt(api::ReceiptCall call) {
   const api::OperationRow* const row = api::FindOperation(met.proven.request->request.op);
   if (row != nullptr && row->of_clients) {
     met.AddNews(
-        "the receipt does not show the request's outcome. That needs a majority of nodes that run "
-        "this release and have the block, and the right to read all keys that the request changed");
+        "the receipt does not show the request's outcome. That needs a majority of nodes that have "
+        "the block, and the right to read all keys that the request changed");
     met.is_incomplete = true;
   }
   return met;
@@ -195,16 +190,11 @@ Status ProofClient::Entries(api::EntriesQuery query,
       return resumes ? ExplainNoChanges(query.first, met.status()) : met.status();
     }
     const std::optional<chain::Statement>& part = met->proven.statement;
-    if (!part) {
-      return Status::Usage(
-          "the node runs an older release, which can't make this proof: upgrade it, or ask another "
-          "node with --node");
-    }
-    const chain::SpanPosition begin = part->question.begin;
     const bool is_answer =
-        (query.of_changes ? part->is_changes() : part->is_entries()) &&
-        (query.first == 0 || begin.revision == query.first) && begin.offset == query.offset &&
-        part->question.from == query.from && part->question.to == query.to &&
+        part && (query.of_changes ? part->is_changes() : part->is_entries()) &&
+        (query.first == 0 || part->question.begin.revision == query.first) &&
+        part->question.begin.offset == query.offset && part->question.from == query.from &&
+        part->question.to == query.to &&
         part->question.revision == (query.revision == 0 ? part->revision : query.revision) &&
         met->proof.statement->values.has_value() != query.hash_only &&
         (part->next.empty() || part->next > query.from);

@@ -20,7 +20,7 @@ namespace cairn::client {
 class ProofClient {
  public:
   /// `client` is not owned. Without a key in `trusted`, the key is that of the cluster file, else the
-  /// one that was met first. With `no_outcome`, receipts have the kind that verifiers up to release 0.3 read.
+  /// one that was met first. With `no_outcome`, receipts show only that a request was decided.
   /// If `trusted` has a kept file, each proof must continue it (core/chain/audit.h).
   ProofClient(Client* client, chain::Trusted trusted, bool no_outcome = false);
 

@@ -146,8 +146,7 @@ std::optional<RetentionPolicy> PolicyIn(const std::vector<NodeReport>& reports) 
   };
   const api::ReplicaStatus* newest = nullptr;
   for (const NodeReport& node : reports) {
-    if (node.report && node.report->replica.speaks >= kThirdVersion &&
-        (newest == nullptr || rank(*newest) < rank(node.report->replica))) {
+    if (node.report && (newest == nullptr || rank(*newest) < rank(node.report->replica))) {
       newest = &node.report->replica;
     }
   }

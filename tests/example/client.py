@@ -170,6 +170,9 @@ def main():
     print(next(changes))  # (b'color', b'red', 2)
     print(next(changes))  # (b'color', b'', 0)
 
+    client.write(shared.OP_PUT, b"picture", bytes(1_200_000))
+    print(len(client.get(b"picture")))  # 1200000
+
     # A range of several parts.
     for number in range(5):
         client.write(shared.OP_PUT, b"large/%d" % number, bytes(200_000))

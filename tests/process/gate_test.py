@@ -5,16 +5,12 @@ import json
 import urllib.error
 import urllib.request
 
-from harness import raw_client as raw
 from harness.case import ProcessTest, steady_leader
 from harness.cluster import PATIENCE, wait_until
 
 MIB = 1 << 20
 LARGEST = 1552 << 10
 OF_ETCD = 1536 << 10
-ANSWER, TOO_LARGE = 17, 10
-# The field `speaks` of a CallEnvelope, with the value 5.
-SPEAKS = b"\x30\x05"
 
 
 def post(port, path, body):
@@ -115,7 +111,6 @@ class Gate(ProcessTest):
 
     def test_a_new_cluster_takes_the_largest_value_by_every_door(self):
         cluster = self.make_cluster(1, http=True, etcd=True)
-        header = raw.header_of(cluster)
         cluster.form()
         self.assertEqual([request["op"] for request in cluster.chain(1)[1]["requests"]],
                          ["form", "version", "members"])
@@ -134,10 +129,3 @@ class Gate(ProcessTest):
         cluster.leader()
         self.assertEqual(cluster.get("k"), b"b" * LARGEST)
         self.assertEqual(cluster.get("etcd"), b"e" * (OF_ETCD - 100))
-
-        self.assertIn(SPEAKS, header)
-        old = raw.RawClient(cluster.client_port(1), header.removesuffix(SPEAKS))
-        self.addCleanup(old.close)
-        old.say(raw.stale("k"))
-        ((_, verb, body),) = raw.replies_in(old.hear())
-        self.assertEqual((verb, dict(raw.fields_of(body))[1]), (ANSWER, TOO_LARGE))

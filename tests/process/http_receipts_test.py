@@ -50,7 +50,7 @@ class HttpReceipts(WithTokens, ProcessTest):
         self.assertEqual((len(shown["value"]), hidden["value"]), (LARGEST_VALUE, None))
         self.assertEqual(hidden["value_sha256"], hashlib.sha256(bytes(LARGEST_VALUE)).hexdigest())
 
-    def test_no_outcome_gives_the_kind_of_receipt_that_release_0_3_reads(self):
+    def test_no_outcome_gives_a_receipt_without_a_statement(self):
         def kind(receipt):
             return base64.b64decode(receipt.split()[2])[len("cairnprf") + 1]
 

@@ -150,8 +150,7 @@ const TESTS = {
     recording.take(1, { time: 1, tip: 0 }, syncs(1, 2, 5));
     recording.take(1, { time: 20, tip: 4, replayed: 2 }, [{ verb: 'crash', number: 1, time: 21 }]);
     recording.lose(1);
-    recording.take(2, undefined, [{ verb: 'Accept', to: 1, time: 22 }]);  // An older release sends no more than this.
-    assert.strictEqual(recording.ordered().map(({ verb }) => verb).join(' '), 'start synced synced gap synced silent start replay crash gap');
+    assert.strictEqual(recording.ordered().map(({ verb }) => verb).join(' '), 'start synced synced gap synced silent start replay crash');
     recording.take(3, null, syncs(...Array(5000).keys()));
     assert.strictEqual(recording.ordered().filter(({ isDropped }) => !isDropped).length, 900);
   },
@@ -191,7 +190,7 @@ const TESTS = {
       }
       asked.add(url);
       await (url.endsWith('/status') ? id === 2 && firstIsUp : new Promise(() => {}));
-      return Response.json({ id, reachable: true, role: 'follower', notes: [], links: { [3 - id]: 'up' } });
+      return Response.json({ id, reachable: true, role: 'follower', notes: [], faults: {}, links: { [3 - id]: 'up' } });
     };
     cluster.addEventListener('change', () => [1, 2].forEach((id) => assert.notStrictEqual(cluster.badge(id).word, 'down')));
     await Promise.all([until(() => cluster.known), cluster.learn()]);

@@ -3,31 +3,12 @@
 
 import assert from 'assert';
 import { axisOf, UNITS } from './axis.js';
-import { legacyFaultsOf } from './legacy.js';
 import { news } from './news.js';
 import { headline } from './sentences.js';
 import { assess, badgeOf } from './state.js';
 
 const START = { time: 1, incarnation: 'a', tip: 7, lost_chain: false, repaired: [] };
 const FAULTS = { holds: { hold_accepted: 'holds back each Accepted (release ends it)' }, paused: { pause: 'is paused (resume ends it)' } };
-
-// The notes of releases 0.2 to 0.5.
-for (const [name, note] of [
-  ['delay', 'what it says is delayed: to node 2 50 ms (delay 0 ends it)'],
-  ['delay', 'its messages are delayed: to node 2 50 ms (delay 0 ends it)'],
-  ['hold_accepted', 'holds back each Accepted (release ends it)'],
-  ['hold_promise', 'holds back each Promise (release ends it)'],
-  ['hold_decided', 'holds back what it knows as decided (release ends it)'],
-  ['pause', 'is paused (resume ends it)'],
-  ['crash_before', 'dies before its next commit (crash off ends it)'],
-  ['crash_after', 'dies after it commits write 3 (crash off ends it)'],
-  ['slow_disk', 'each commit is made to take 9 ms longer (slowDisk 0 ends it)'],
-  ['slow_disk', 'each commit takes 9 ms longer (slowDisk 0 ends it)'],
-  ['full_disk', 'is made to take its disk for full (fullDisk off ends it)'],
-  ['full_disk', 'treats its disk as full (fullDisk off ends it)'],
-]) {
-  assert.deepStrictEqual(legacyFaultsOf(['another note', note]), { [name]: note });
-}
 
 /** `kinds` has for each node 'ok', 'down', 'paused', 'forgot', 'full' or 'holds'. `claims`: it says that it leads. */
 class World {

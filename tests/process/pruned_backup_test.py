@@ -157,7 +157,6 @@ class PrunedArchive(PrunedCase, ProcessTest):
             receipt.unlink(missing_ok=True)
             stage.ok("receipt", *what, "--archive", self.archive, "-o", receipt)
             self.assertIn("early", self.ok("prove", "verify", receipt, *self.key).text)
-        # Clients of 0.4 and 0.5 find "--archive" in the node's message before they add this hint.
         at = ("--at", str(early["revision"]))
         self.fails(3, "With --archive, name SLOT:INDEX", "receipt", "--of", "early", *at)
 

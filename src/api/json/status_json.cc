@@ -141,9 +141,7 @@ text::Json NodeJson(NodeId node, const api::StatusReport* report) {
       json["backup_age"] = *report->backup_age;
       json["backup_slot"] = report->backup_slot;
     }
-    if (status.speaks >= kThirdVersion) {
-      AddRetention(*report, &json);
-    }
+    AddRetention(*report, &json);
     if (status.installs != 0) {
       json["installs"] = {
           {"slot", status.installs}, {"parts", status.parts}, {"parts_here", status.parts_here}};

@@ -15,16 +15,9 @@
 namespace cairn::cli {
 namespace {
 
-/// A node of release 0.4.0 reports only the `digest` of all its clients, and an older node reports nothing.
-std::vector<std::string> AccessDifferences(const api::AccessRules& rules, const Hash& digest,
+std::vector<std::string> AccessDifferences(const api::AccessRules& rules,
                                            const config::Cluster& file) {
   std::vector<std::string> differences;
-  if (rules.empty()) {
-    if (!digest.IsZero() && digest != config::DigestOfClients(file)) {
-      differences.emplace_back("has different clients");
-    }
-    return differences;
-  }
   api::AccessRules expected = config::AccessRulesOf(file);
   for (const auto& [name, rule] : rules) {
     if (const auto wanted = expected.extract(name); wanted.empty()) {
@@ -49,25 +42,18 @@ int ReloadKeys(const Invocation& command) {
   client.LearnMembers();
   for (const config::NodeAddress& node : client.nodes()) {
     const auto& reply = replies.emplace(node.id, client::Reload(client, node.id)).first->second;
-    if (reply.ok() && !reply->access.empty()) {
+    if (reply.ok()) {
       distinct_rules.insert(reply->access);
     }
   }
-  std::map<NodeId, Hash> digests;
-  std::set<Hash> distinct_digests;
-  for (const client::NodeReport& node : client.StatusOfAll()) {
-    if (node.report && !node.report->clients.IsZero()) {
-      distinct_digests.insert(digests[node.node] = node.report->clients);
-    }
-  }
-  const bool nodes_differ = distinct_rules.size() > 1 || distinct_digests.size() > 1;
+  const bool nodes_differ = distinct_rules.size() > 1;
   Code code = nodes_differ ? Code::kIntegrity : Code::kOk;
   std::vector<NodeId> outdated;
   for (const auto& [node, reply] : replies) {
     code = reply.ok() ? code : reply.status().code();
     std::string message = reply.ok() ? reply->words : reply.status().message();
     const std::vector<std::string> differences =
-        reply.ok() ? AccessDifferences(reply->access, digests[node], client.cluster())
+        reply.ok() ? AccessDifferences(reply->access, client.cluster())
                    : std::vector<std::string>();
     if (!differences.empty()) {
       outdated.push_back(node);

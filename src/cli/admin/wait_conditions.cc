@@ -20,7 +20,7 @@ std::string NodeWords(NodeId node, const std::string& words) {
 bool HasItsVote(const Members& table, const api::StatusReport& node) {
   const std::string& role = node.replica.role;
   const Member* const member = table.Find(node.replica.node);
-  // Older programs report no table.
+  // A node reports no table until it has applied the block that names the members.
   return (role == "leader" || role == "follower" || role == "candidate") &&
          (table.all.empty() || (member != nullptr && member->VotesAs(node.incarnation)));
 }

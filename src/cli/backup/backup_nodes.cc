@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/common/coding.h"
-#include "base/text/text.h"
 #include "formats/backup/contents.h"
 
 namespace cairn::cli {
@@ -81,7 +80,6 @@ Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& 
   });
   BackupNodes nodes{.id = id};
   std::map<NodeId, Slot> bases;
-  std::vector<NodeId> old;
   bool has_current = false;
   Status refusal = Status::Unavailable("no node answers; see `cairn status`, and try again");
   for (const client::NodeReport& node : reports) {
@@ -90,10 +88,6 @@ Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& 
         serves ? AddKeptHeadsOf(client, node.node, head, &nodes) : refusal;
     if (base.status().code() == Code::kDenied) {
       return base.status();
-    }
-    if (base.status().code() == Code::kUsage) {
-      old.push_back(node.node);
-      continue;
     }
     nodes.order.push_back(node.node);
     if (!base.ok()) {
@@ -115,11 +109,7 @@ Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& 
     return kept;
   }
   if (nodes.answering.empty()) {
-    std::ranges::sort(old);
-    return old.empty() ? refusal
-                       : Status::Usage("the release of " + text::NodesText(old) +
-                                       " is too old for backups; upgrade one node, which needs no "
-                                       "`cairn upgrade`, or copy the directory of a stopped node");
+    return refusal;
   }
   // The node that made the proof has these, but it may be gone by now.
   for (const chain::ProofLeg& leg : proof.legs) {

@@ -24,8 +24,8 @@ struct BackupNodes {
   Slot highest_base = 0;  ///< Of all nodes.
 };
 
-/// For a backup from slot `first` up to the head of `proof`. Usage if all nodes that answer are too old for
-/// backups; Compacted if they have pruned that slot, and it is not 0; Denied if this client may not read all keys.
+/// For a backup from slot `first` up to the head of `proof`. Returns kCompacted if `first` is not 0 and all
+/// nodes that answer have pruned it, and kDenied if this client may not read all keys.
 [[nodiscard]] Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& proof,
                                                   const chain::Head& head, Slot first = 0,
                                                   std::uint64_t id = 0);

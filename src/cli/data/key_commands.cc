@@ -164,7 +164,7 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
       ->check(NotEmpty("name the file for the receipt"))
       ->type_name("FILE");
   put->add_flag("--no-outcome", put_words->no_outcome,
-                "leave the outcome out of the receipt, for verifiers up to release 0.3")
+                "the receipt proves only that the put was decided, not what it did")
       ->needs("--receipt");
   AddTrust(put, &put_words->trust);
   AddAfter(put, &put_words->trust)->needs("--receipt");

@@ -270,13 +270,9 @@ int RecoverKeys(const Invocation& verb) {
 enum class KeyForm : std::uint8_t { kKey, kSigners, kPolicy };
 
 Status WhyNoClusterKey(const client::NodeReport& node) {
-  const api::ReplicaStatus& status = node.report->replica;
-  const bool may_be_old = status.quorum && status.version == kFirstVersion;
-  return Status::Unavailable(
-      "no node that answers knows the cluster key yet; node " + std::to_string(node.node) +
-      " reports: " + status.words +
-      (may_be_old ? "; all nodes must first run together with a release that supports proofs"
-                  : "; see `cairn status`, and try again"));
+  return Status::Unavailable("no node that answers knows the cluster key yet; node " +
+                             std::to_string(node.node) + " reports: " + node.report->replica.words +
+                             "; see `cairn status`, and try again");
 }
 
 int PrintClusterKey(const Invocation& verb, KeyForm form) {
@@ -369,7 +365,7 @@ void AddReceipt(CLI::App* app, const std::shared_ptr<Context>& context) {
       ->needs(of)
       ->excludes("--hash-only");
   receipt->add_flag("--no-outcome", words->no_outcome,
-                    "leave the outcome out, for verifiers up to release 0.3");
+                    "prove only that the request was decided, not what it did");
   receipt->add_option("--archive", words->archive, "take a pruned block from this archive")
       ->type_name("DIR")
       ->excludes(at);

@@ -80,7 +80,7 @@ class Client {
     enum class Kind : std::uint8_t { kPut, kDel, kGet };
     Kind kind = Kind::kPut;
     std::string key;    ///< 1 to 4,096 bytes of any kind.
-    std::string value;  ///< Puts only: at most 1,552 KiB; 1 MiB in cluster version 1.
+    std::string value;  ///< Puts only: at most 1,552 KiB.
   };
 
   struct Entry {
@@ -263,8 +263,7 @@ class Client {
   /// kNotFound if the key did not exist.
   Reply Del(const std::string& key);
   /// Deletes any number of keys, and sets `deleted`, if not null, to that number; it may be 0. One
-  /// transaction does it. At cluster version 1 a large range takes several, in ascending order, and others may see them.
-  /// kUnknown: some of the keys may be gone. Other operations of this client wait meanwhile.
+  /// transaction deletes all of them. Other operations of this client wait meanwhile.
   Reply DelRange(const Keys& keys, std::uint64_t* deleted = nullptr);
   /// Linearizable: it sees every write that was acknowledged before it began.
   Reply Get(const std::string& key);
@@ -303,7 +302,7 @@ class Client {
   Reply ReceiptAt(const std::string& key, std::uint64_t revision, std::string* receipt);
   /// If a transaction has other values too, the key's receipt shows only hashes, unless `show` is true.
   void ShowWholeRequests(bool show);
-  /// If true, later receipts leave out the outcome, so that verifiers up to release 0.3 can read them.
+  /// If true, later receipts leave out the outcome: they prove only that a request was decided.
   void OmitOutcomes(bool omit);
   /// Checks a receipt without a cluster, and sets `proven` if the reply is ok. `cluster_key`: the line
   /// that `cairn key` prints; get it from somebody you trust. kIntegrity: the message says what is wrong.
@@ -410,7 +409,7 @@ class Client {
     /// The hashes of pruned blocks are deleted too, so their receipts can't be refreshed.
     bool drop_hashes = false;
   };
-  /// Sets the policy. kDenied unless this client is an admin; kUsage below cluster version 3.
+  /// Sets the policy. kDenied unless this client is an admin.
   Reply Retain(const Policy& policy);
   /// Sets `policy` to the cluster's, as the node that has applied most knows it.
   Reply ReadPolicy(Policy* policy);
@@ -446,7 +445,7 @@ class Client {
   /// Sets `membership` if the reply is ok. kUnavailable without a majority.
   Reply ListMembers(Membership* membership);
 
-  // The next four are for admins, from cluster version 4 on. The message of a refusal names the next step.
+  // The next four are for admins. The message of a refusal names the next step.
   // kUnknown: the change has taken longer than the timeout or `patience`, and may still happen; it is safe
   // to call again. Other operations of this client wait meanwhile.
 

@@ -30,8 +30,6 @@ OperationResult Exchange::RunCall(const std::string& name, const api::CallBody& 
                                   std::function<void()> prepare) {
   call_ = &call;
   prepare_ = std::move(prepare);
-  const auto* const command = std::get_if<api::ManageCall>(&call);
-  command_needs_ = command == nullptr ? 0 : command->needs();
   Item item{.is_write = std::holds_alternative<api::Write>(call)};
   Run({&item, 1});
   if (item.settled) {
@@ -142,8 +140,8 @@ void Exchange::Ask(Link& link) {
   route_.Asked(link.node());
   hint_ = 0;
   refuses_ = false;
-  // A command needs the release that the Welcome reports. A broken connection would put a write in doubt.
-  if (command_needs_ != 0 || link.IsBroken()) {
+  // A command's outcome depends on whether the Welcome names a leader. A broken connection would put a write in doubt.
+  if (std::get_if<api::ManageCall>(call_) != nullptr || link.IsBroken()) {
     link.GreetAgain();
   }
   if (!link.greeted()) {
@@ -154,9 +152,6 @@ void Exchange::Ask(Link& link) {
   }
   if (link.greeted() || !link.refusal().ok()) {
     reached_.insert(link.node());
-  }
-  if (link.greeted() && too_old_.contains(link.node())) {
-    return PassOldNode(link.node());
   }
   if (!(link.greeted() && (IsBatch() ? SendBatch(link) : SendCall(link)))) {
     link.Silent();
@@ -173,18 +168,10 @@ void Exchange::Ask(Link& link) {
 bool Exchange::Take(Link& link, const api::ClientReply& reply) {
   const NodeId node = link.node();
   silent_.erase(node);
-  if (const auto* welcome = std::get_if<api::Welcome>(&reply.body);
-      welcome != nullptr && command_needs_ != 0 && link.greeted()) {
-    if (welcome->speaks < command_needs_) {
-      too_old_.insert(node);
-    } else {
-      too_old_.erase(node);
-    }
-  }
   const auto* answer = std::get_if<api::Answer>(&reply.body);
   const auto* part = std::get_if<api::RangePart>(&reply.body);
   const auto* proof = std::get_if<api::ProofFile>(&reply.body);
-  const bool expected = answer != nullptr || part != nullptr || (!IsBatch() && proof != nullptr);
+  const bool expected = answer != nullptr || (!IsBatch() && (part != nullptr || proof != nullptr));
   const auto sent = transmissions_.find({node, reply.id});
   if (!expected || sent == transmissions_.end() || !link.CheckSender(reply).ok()) {
     return Over();
@@ -199,11 +186,7 @@ bool Exchange::Take(Link& link, const api::ClientReply& reply) {
     bytes_in_flight_ -= SizeOf(*item.operation);
     waiting_.insert(index);
   }
-  if (answer == nullptr && IsBatch()) {
-    // An older node can't run a transaction as a read, so the transaction is sent again as a write.
-    item.is_write = item.operation->write.has_value();
-    item.read_only.reset();
-  } else if (answer == nullptr) {
+  if (answer == nullptr) {
     OperationResult result;
     if (part != nullptr) {
       result.slot = part->slot;
@@ -311,19 +294,6 @@ bool Exchange::SendCall(Link& link) {
     return Take(link, reply) || !transmissions_.contains(sent) || !link.greeted();
   });
   return Over() || !transmissions_.contains(sent);
-}
-
-/// Only the leader must know a command, and any other node can forward it.
-void Exchange::PassOldNode(NodeId node) {
-  const std::string why =
-      "node " + std::to_string(node) +
-      " runs a release that is too old for this command: restart it with the new release first";
-  hint_ = view_->leader;
-  if (node == hint_ || too_old_.size() == links_->size() || options_.only_preferred) {
-    Settle(node, 0, ResultOf(Status::Usage(why)));
-  } else if (items_[0].reason.empty()) {
-    items_[0].reason = why;
-  }
 }
 
 /// Sends operations for as long as the node settles them. Returns false if it stops answering.

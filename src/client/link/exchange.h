@@ -87,7 +87,6 @@ class Exchange {
   [[nodiscard]] Micros Now() const { return environment_->now(); }
 
   bool SendCall(Link& link);
-  void PassOldNode(NodeId node);
 
   bool SendBatch(Link& link);
   bool Transmit(Link& link);
@@ -114,8 +113,6 @@ class Exchange {
   // Only for a single call.
   const api::CallBody* call_ = nullptr;
   std::function<void()> prepare_;
-  ClusterVersion command_needs_ = 0;  // the version that a node must support; 0: no command
-  std::set<NodeId> too_old_;          // nodes that do not know the command
 
   // Only for a batch.
   ops::Session* session_ = nullptr;

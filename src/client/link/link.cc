@@ -15,8 +15,6 @@ constexpr Micros kQuietTime = 2'000'000;
 /// look costs system calls, and most replies come sooner.
 constexpr Micros kFirstConnectionLook = 5'000;
 constexpr Micros kLongestConnectionLook = 80'000;
-/// For this long a Welcome tells which program a node runs.
-constexpr Micros kWelcomeHolds = 100'000;
 /// One of two addresses has this long to connect. A distant node with keys needs several round trips.
 constexpr Micros kTurnOfAnAddress = 900'000;
 /// Bytes a second. A node that answers gets the time to replicate a write at this rate.
@@ -47,34 +45,14 @@ Result<std::uint64_t> Link::Send(const api::CallBody& body) {
   }
   const std::uint64_t id = ++last_id_;
   sent_at_ = environment_->now();
-  const auto* const write = std::get_if<api::Write>(&body);
-  if (write != nullptr && VersionNeeded(write->request) > speaks_) {
-    RefuseAsTooNew(id, VersionNeeded(write->request));
-    return id;
-  }
   if (Status status = transport_->Send(id, body); !status.ok()) {
     return status;
   }
   return id;
 }
 
-void Link::RefuseAsTooNew(std::uint64_t id, ClusterVersion needed) {
-  const Status why = NeedsVersion(
-      "node " + std::to_string(node()) + " runs an older release, and a request of more than 1 MiB",
-      needed);
-  // The node may run another program by now: then the write is sent again, after another Hello.
-  greeted_ = environment_->now() < welcomed_at_ + kWelcomeHolds;
-  unsent_.push_back({id, api::AnswerOf(greeted_ ? why : Status::Unavailable(why.message())), node(),
-                     view_->formed});
-}
-
 std::optional<api::ClientReply> Link::Receive(Micros until) {
   was_dropped_ = false;
-  if (!unsent_.empty()) {
-    api::ClientReply refusal = std::move(unsent_.front());
-    unsent_.pop_front();
-    return refusal;
-  }
   const Micros now = environment_->now();
   const Micros wait = until > now ? until - now : 0;
   if (transport_ == nullptr) {
@@ -134,7 +112,6 @@ void Link::Note(const api::ClientReply& reply) {
     if (greeted_) {
       was_greeted_ = true;
       quiet_until_ = 0;
-      speaks_ = welcome->speaks;
       welcomed_at_ = environment_->now();
       view_->Learn(*welcome);
     }

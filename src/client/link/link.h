@@ -9,7 +9,6 @@
 // or this client reaches it through a proxy. The link then uses them in turns until one works.
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -32,8 +31,7 @@ class Link {
   [[nodiscard]] NodeId node() const { return address_.id; }
   [[nodiscard]] const config::NodeAddress& address() const { return address_; }
 
-  /// Returns the id of the call. Not ok: surely not sent. A write that is too large for the node's
-  /// program would make it close the connection, so Receive returns a refusal in its name.
+  /// Returns the id of the call. Not ok: surely not sent.
   Result<std::uint64_t> Send(const api::CallBody& body);
   /// Returns the next reply, and waits for it until the time `until`. Replies to a Hello are also
   /// processed here.
@@ -106,7 +104,6 @@ class Link {
   void MoveTo(const config::NodeAddress& address);
   void Note(const api::ClientReply& reply);
   void NoteDropped(const api::ClientReply& reply);
-  void RefuseAsTooNew(std::uint64_t id, ClusterVersion needed);
 
   config::NodeAddress address_;
   const Environment* environment_;
@@ -117,12 +114,10 @@ class Link {
   std::optional<std::uint64_t> hello_;  // id of the last one
   bool was_dropped_ = false;
   bool greeted_ = false;
-  bool was_greeted_ = false;                // at any time since the transport was opened
-  ClusterVersion speaks_ = kNewestVersion;  // the node, by its last Welcome
+  bool was_greeted_ = false;  // at any time since the transport was opened
   Micros welcomed_at_ = 0;
-  Micros sent_at_ = 0;                   // of the last call
-  std::optional<Micros> round_trip_;     // the shortest time that a call has taken; 1 s at most
-  std::deque<api::ClientReply> unsent_;  // refusals of writes that the node could not read
+  Micros sent_at_ = 0;                // of the last call
+  std::optional<Micros> round_trip_;  // the shortest time that a call has taken; 1 s at most
   Status refusal_;
   Micros quiet_until_ = 0;
   Micros opened_at_ = 0;  // the transport

@@ -300,15 +300,6 @@ std::optional<Recovery> RenewalOf(const Proof& proof) {
   return proof.legs.empty() ? std::nullopt : RenewalIn(proof.legs.front());
 }
 
-bool HasRegrouping(const Proof& proof) {
-  return std::ranges::any_of(proof.legs, [](const ProofLeg& leg) {
-    return std::ranges::any_of(leg.steps, [](const ProofStep& step) {
-      const Result<Request> request = DecodeRecord(step.request.record);
-      return request.ok() && RegroupsSigners(request.value());
-    });
-  });
-}
-
 std::optional<Slot> RestoredBelow(const Proof& later, const Trusted& accepted, const Proof& earlier,
                                   const Proven& proven) {
   const Trusted before = ClaimedBy(earlier);

@@ -109,8 +109,6 @@ struct Proven {
 /// Returns the renewal before which the proof leaves out the lists of signers, if there is one. Its step is
 /// the second one of the first leg.
 [[nodiscard]] std::optional<Recovery> RenewalOf(const Proof& proof);
-/// Whether the proof has a list of signers that programs below cluster version 4 refuse.
-[[nodiscard]] bool HasRegrouping(const Proof& proof);
 /// Integrity with a sentence about the first thing that is wrong.
 [[nodiscard]] Result<Proven> CheckProof(const Proof& proof, const Trusted& trusted);
 /// The slot to which the cluster was restored, if `later` has an accepted closing block that cuts off a

@@ -356,14 +356,6 @@ Result<Proof> ProveUnder(const Archive& archive, Proof proof, const std::string&
 
 }  // namespace
 
-Archive BeforeRegrouping(Archive archive) {
-  const auto first = std::ranges::find_if(archive.changes, [](const BlockPtr& block) {
-    return std::ranges::any_of(block->requests, RegroupsSigners);
-  });
-  archive.changes.erase(first, archive.changes.end());
-  return archive;
-}
-
 Result<Proof> Refresh(const Archive& archive, Proof proof, const std::string& head) {
   const Slot slot = proof.slot;
   const auto change = std::ranges::lower_bound(archive.changes, slot, {},

@@ -25,10 +25,6 @@ struct Archive {
   std::uint64_t after = 0;
 };
 
-/// The archive for a verifier that refuses lists of version 3. Its proofs end their steps before the first
-/// such list, so a majority of the list there must have signed their head.
-[[nodiscard]] Archive BeforeRegrouping(Archive archive);
-
 /// Proves the request at `index` of a decided block. `shown`: with its value. `head`: a note that a
 /// majority of the present signers signed. Usage if the block has no such request, or the head does
 /// not cover the block; Unavailable if something that the proof needs is missing.

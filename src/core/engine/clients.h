@@ -25,11 +25,6 @@ struct ReturnAddress {
   bool delimited = false;   ///< The client's socket needs an empty frame before the reply.
   std::size_t bytes = 0;    ///< Size of the call, as counted for its connection.
   std::size_t awaited = 0;  ///< Size that is reserved for the reply.
-  bool old_client = false;  ///< The client uses version 2 of cairn's protocol.
-  /// The highest cluster version that the client supports.
-  ClusterVersion max_version = kNewestVersion;
-  /// Set for the transaction of an older client: whether its branches `then` and `otherwise` write.
-  std::optional<std::pair<bool, bool>> txn_writes = {};
   /// The operation that the client has sent, if a failed condition means that its append is refused.
   std::optional<Op> unconditional_op = {};
 };

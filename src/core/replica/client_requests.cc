@@ -92,24 +92,13 @@ void ClientRequests::Follow(NodeId leader, const Ballot& ballot) {
 
 void ClientRequests::Forward(Token token) {
   const WaitingRequest& waiting = *waiting_.Find(token);
-  if (waiting.manage &&
-      MayHaveNewBinary(core_, known_leader_, waiting.manage->needs(), waiting.since)) {
-    return;  // The call stays parked, and each tick tries again.
-  }
   waiting_.HandTo(token, known_leader_);
   if (known_leader_ != core_.options.self) {
     last_asked_ = known_leader_;
-    // The leader knows the cluster version best, but an older one would drop the request.
-    const paxos::Heartbeat* const last = core_.election.Last(known_leader_);
-    const ClusterVersion speaks = last != nullptr ? last->speaks : kFirstVersion;
-    if (const Status spoken = CheckVersion(waiting.request, speaks); !spoken.ok()) {
-      Settle(token, AnswerOf(spoken));
-    } else if (waiting.is_write) {
+    if (waiting.is_write) {
       if (!waiting_.JoinEqualWrite(token)) {
         core_.SendEarly(known_leader_, ForwardWrite{token, waiting.request});
       }
-    } else if (waiting.manage && speaks < waiting.manage->needs()) {
-      AnswerLocal(token, LeaderTooOld());
     } else {
       core_.SendEarly(
           known_leader_,
@@ -128,12 +117,6 @@ void ClientRequests::Forward(Token token) {
                 waiting.request.author,
                 waiting.manage});
   }
-}
-
-api::Answer ClientRequests::LeaderTooOld() const {
-  return AnswerOf(Status::Usage(
-      "the leader, node " + std::to_string(known_leader_) +
-      ", runs a release that is too old for this command: restart it with the new release first"));
 }
 
 void ClientRequests::Requeue(const Origin& origin) {
@@ -157,10 +140,6 @@ void ClientRequests::OnForwardAnswer(const ForwardAnswer& forward) {
   const api::Answer& answer = forward.answer;
   if (answer.code == Code::kUnavailable && answer.leader == 0) {
     Requeue({core_.options.self, forward.token});  // that node surely did not apply it: try again
-  } else if (waiting_.Find(forward.token)->manage && answer.code == Code::kOk &&
-             answer.value.empty()) {
-    // The leader went back to an older program, which takes the call for a read.
-    AnswerLocal(forward.token, LeaderTooOld());
   } else {
     for (const Token repeat : waiting_.RepeatsOf(forward.token)) {
       Settle(repeat, forward.answer);

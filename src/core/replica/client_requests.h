@@ -115,7 +115,6 @@ class ClientRequests {
  private:
   void Enqueue(Token token, Status status, WaitingRequest request);
   void Forward(Token token);
-  [[nodiscard]] api::Answer LeaderTooOld() const;
   void Requeue(const Origin& origin);
   void Propose(const Origin& origin, const Request& request);
   void Reply(const Origin& origin, api::Answer answer);

@@ -7,8 +7,6 @@
 #include "base/common/limits.h"
 #include "core/chain/block_format.h"
 #include "net/codec/client_codec.h"
-#include "net/codec/legacy_texts.h"
-#include "net/codec/sender.h"
 #include "net/codec/shared_codec.h"
 #include "proto/client.pb.h"
 
@@ -26,8 +24,7 @@ template <typename Envelope>
 Result<ClientHeader> TakeHeader(const Envelope& envelope) {
   ClientHeader header;
   header.version = envelope.version();
-  if (std::is_same_v<Envelope, CallEnvelope> ? !ServesClientsOf(header.version)
-                                             : header.version != kWireVersion) {
+  if (header.version != kWireVersion) {
     return header;  // Its other fields may have another meaning.
   }
   FieldCheck check;
@@ -38,8 +35,6 @@ Result<ClientHeader> TakeHeader(const Envelope& envelope) {
   if constexpr (std::is_same_v<Envelope, ReplyEnvelope>) {
     header.node = CheckedNodeNotNone(envelope.node(), check);
     header.members_at = CheckedSlot(envelope.members_at(), check);
-  } else {
-    header.speaks = std::max(envelope.speaks(), kFirstVersion);
   }
   if (!check.ok()) {
     return check.status();
@@ -324,8 +319,7 @@ api::StatusReport Take(wire::StatusReport* from, FieldCheck& check) {
   for (std::string& note : *from->mutable_notes()) {
     report.notes.push_back(CheckedText(&note, check));
   }
-  report.coded_notes = from->has_coded_notes() ? TakeCodedNotes(from->coded_notes(), check)
-                                               : LegacyCodesOf(report.notes);
+  report.coded_notes = TakeCodedNotes(from->coded_notes(), check);
   report.formed = CheckedHashOrNone(from->formed(), check);
   if (from->backup_age() > 0) {
     report.backup_age = from->backup_age() - 1;

@@ -27,7 +27,7 @@ Envelope WithHeader(const ClientHeader& header) {
     envelope.set_node(header.node);
     envelope.set_members_at(header.members_at);
   } else {
-    envelope.set_speaks(header.speaks);
+    envelope.set_speaks(kNewestVersion);  // Only nodes of 0.6.0 read it.
   }
   return envelope;
 }

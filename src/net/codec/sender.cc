@@ -87,7 +87,7 @@ Result<NodeId> SenderOf(const PeerHeader& header, const std::string& remote,
 }
 
 Status ClientAllowed(const ClientHeader& header, const Membership& membership) {
-  if (!ServesClientsOf(header.version)) {
+  if (header.version != kWireVersion) {
     return OtherVersion("the client", header.version, membership.self);
   }
   // A client derives the genesis block from the nodes of its file, which need not be the founders.

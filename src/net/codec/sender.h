@@ -26,13 +26,7 @@ struct Membership {
 [[nodiscard]] Result<NodeId> SenderOf(const PeerHeader& header, const std::string& remote,
                                       const Membership& membership, NodeId proved = 0);
 
-/// Clients of this version are served, too, and their replies have it. It lacks some fields and calls.
-inline constexpr std::uint32_t kOldClientVersion = 2;
-[[nodiscard]] constexpr bool ServesClientsOf(std::uint32_t version) {
-  return version == kWireVersion || version == kOldClientVersion;
-}
-
-/// Ok if a client's frame is for this node's cluster, in a version that it serves; else Usage, naming
+/// Ok if a client's frame is for this node's cluster, and has kWireVersion; else Usage, naming
 /// both sides. It must have the cluster's name or genesis block, and no other block 1.
 [[nodiscard]] Status ClientAllowed(const ClientHeader& header, const Membership& membership);
 

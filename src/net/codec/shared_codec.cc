@@ -14,7 +14,6 @@
 #include "base/common/coding.h"
 #include "base/common/limits.h"
 #include "core/chain/block_format.h"
-#include "net/codec/legacy_texts.h"
 
 namespace cairn::net {
 namespace {
@@ -441,9 +440,7 @@ api::Answer CheckedAnswer(wire::Answer* from, FieldCheck& check) {
   if (check.ok()) {
     answer.code = static_cast<Code>(code);
     // An unknown reason is kept, so that a follower forwards it.
-    if (!from->has_reason()) {
-      answer.reason = LegacyReasonOf(answer.code, answer.message);
-    } else if (from->reason() <= std::numeric_limits<std::uint8_t>::max()) {
+    if (from->reason() <= std::numeric_limits<std::uint8_t>::max()) {
       answer.reason = static_cast<Reason>(from->reason());
     }
     if (!from->value().empty()) {

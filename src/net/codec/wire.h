@@ -15,7 +15,6 @@
 #include "base/common/limits.h"
 #include "base/common/stamp.h"
 #include "base/common/types.h"
-#include "base/common/version.h"
 
 namespace cairn::net {
 
@@ -61,17 +60,14 @@ struct PeerHeader {
   Incarnation incarnation = 0;
   replica::Stamp stamp = {};
   replica::Seen seen = {};
-  bool echoes = false;  ///< The sender answers an AskEcho (peer_codec.h).
-  Hash era = {};        ///< The sender's (core/replica/fencing/era.h).
+  Hash era = {};  ///< The sender's (core/replica/fencing/era.h).
 };
 
 /// The header of frames between client and node.
 struct ClientHeader {
   std::uint32_t version = kWireVersion;
   ClusterTag cluster;
-  NodeId node = 0;  ///< Replies only: the node that answers.
-  ClusterVersion speaks =
-      kNewestVersion;   ///< Calls only: the greatest version that the client reads.
+  NodeId node = 0;      ///< Replies only: the node that answers.
   Slot members_at = 0;  ///< Replies only: the slot of the node's table of members; 0: none.
 };
 

@@ -79,8 +79,6 @@ void Outbox::Connect(const std::vector<PeerAddress>& ways) {
     Peer& old = before[address.id];
     Peer& peer = peers_[address.id];
     peer.id = address.id;
-    peer.echoes = old.echoes;
-    peer.multipart = old.multipart;
     if (address.host.empty() || std::ranges::count(peer.ways, address, &Way::address) > 0) {
       continue;
     }
@@ -127,25 +125,16 @@ std::string Outbox::AddressesOf(NodeId id) const {
   return text;
 }
 
-bool Outbox::HasOlderPeers() const {
-  return std::ranges::any_of(peers_, [](const auto& peer) { return !peer.second.multipart; });
-}
-
-void Outbox::Heard(NodeId id, bool echoes, bool multipart) {
+void Outbox::Heard(NodeId id) {
   const auto peer = peers_.find(id);
   if (peer == peers_.end()) {
     return;
   }
-  peer->second.multipart = multipart;
-  const bool echoed = std::exchange(peer->second.echoes, echoes);
   const Way* const best = peer->second.Best();
   for (Way& way : peer->second.ways) {
     for (Connection& connection : way.lanes) {
       if (best == nullptr || best == &way) {
         connection.open_at = 0;
-      }
-      if (connection.dealer && echoed && !echoes) {
-        connection.dealer->credit() = {};
       }
     }
   }
@@ -321,19 +310,15 @@ bool Outbox::ReadAnswer(Way* way, Dealer* dealer, std::string_view frame) {
 bool Outbox::SendFrame(const Peer& peer, Dealer* dealer, zmq::message_t& frame, bool is_tracked) {
   const std::size_t bytes = frame.size();
   // A small first frame identifies the connection, so that the peer knows whose large frame is arriving.
-  if (zmq::message_t first; bytes > kLargeMessageBytes && peer.echoes &&
-                            dealer->credit().is_unused() &&
+  if (zmq::message_t first; bytes > kLargeMessageBytes && dealer->credit().is_unused() &&
                             encoder_.Encode(header_, AskEcho{0}, InFrame(first)).ok()) {
     (void)dealer->socket().Send(first);
   }
-  if (!(peer.multipart ? SendInParts(&dealer->socket(), frame) : dealer->socket().Send(frame))) {
+  if (!SendInParts(&dealer->socket(), frame)) {
     return false;
   }
   traffic_.sent += bytes;
   sent_[peer.id].bytes += bytes;
-  if (!peer.echoes) {
-    return true;
-  }
   dealer->credit().Sent(bytes, is_tracked);
   if (const std::optional<std::uint64_t> offset = dealer->credit().Ask(clock_)) {
     if (encoder_.Encode(header_, AskEcho{*offset}, InFrame(frame)).ok()) {

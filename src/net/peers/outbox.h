@@ -55,12 +55,8 @@ class Outbox {
   void Look();
   /// Opens the connections that have ended. Call it regularly.
   void Tend();
-  /// A frame of the peer has come, so a refused connection to it is worth another attempt. `echoes`:
-  /// as in its header. If not, only the bytes that wait at this node are bounded. `multipart`: as
-  /// PeerDecoder::multipart.
-  void Heard(NodeId id, bool echoes, bool multipart);
-  /// Whether the last frame of any peer came from a release without multipart frames.
-  [[nodiscard]] bool HasOlderPeers() const;
+  /// A frame of the peer has come, so a refused connection to it is worth another attempt.
+  void Heard(NodeId id);
   /// Later frames also name the cluster by the hash of its block 1.
   void SetFormed(const Hash& block_1) { header_.cluster.formed = block_1; }
   void SetEra(const Hash& era) { header_.era = era; }
@@ -123,8 +119,6 @@ class Outbox {
   struct Peer {
     NodeId id = 0;
     std::vector<Way> ways = {};
-    bool echoes = false;
-    bool multipart = true;
 
     /// The way that messages take; null if none is open.
     [[nodiscard]] const Way* Best() const;

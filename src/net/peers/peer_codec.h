@@ -75,8 +75,6 @@ class PeerDecoder {
   /// bytes are not a valid frame. A frame of an unknown version may fail, or yield a header with
   /// that version; then Next has no messages.
   Result<PeerHeader> Open(std::string_view frame);
-  /// Whether the sender of the open frame supports multipart frames (multipart.h).
-  [[nodiscard]] bool multipart() const;
   /// Messages of the frame that Next has not returned yet.
   [[nodiscard]] std::size_t left() const;
   /// Returns the next message, with every field checked and every block verified. Usage, with the

@@ -291,7 +291,6 @@ Result<PeerHeader> TakeHeader(const PeerEnvelope& envelope) {
   header.from = CheckedNodeNotNone(envelope.from(), check);
   header.to = CheckedNodeNotNone(envelope.to(), check);
   header.incarnation = envelope.incarnation();
-  header.echoes = envelope.echoes();
   header.stamp = CheckedStamp(envelope.stamp(), check);
   header.seen = CheckedSeen(envelope.seen(), check);
   if (!check.ok()) {
@@ -419,10 +418,6 @@ std::size_t PeerDecoder::left() const {
   return impl_->envelope == nullptr
              ? 0
              : static_cast<std::size_t>(impl_->envelope->messages_size() - impl_->next);
-}
-
-bool PeerDecoder::multipart() const {
-  return impl_->envelope != nullptr && impl_->envelope->multipart();
 }
 
 void PeerDecoder::Skip() { impl_->envelope = nullptr; }

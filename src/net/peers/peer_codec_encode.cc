@@ -320,7 +320,8 @@ void FillHeader(const PeerHeader& header, PeerEnvelope& envelope) {
   envelope.set_from(header.from);
   envelope.set_to(header.to);
   envelope.set_incarnation(header.incarnation);
-  envelope.set_echoes(header.echoes);
+  // Only nodes of 0.6.0 read these two fields.
+  envelope.set_echoes(true);
   envelope.set_multipart(true);
   FillStamp(header.stamp, envelope.mutable_stamp());
   if (header.seen.incarnation != 0) {

@@ -57,7 +57,6 @@ PeerHeader HeaderOf(const PeerNetworkOptions& options) {
   header.cluster = {.genesis = options.cluster, .name = options.cluster_name};
   header.from = options.self;
   header.incarnation = options.incarnation;
-  header.echoes = true;
   return header;
 }
 
@@ -280,7 +279,7 @@ void PeerNetwork::Impl::OpenFromPeer() {
   said = std::move(opened).value();
   received[said.from] += router->body().size();
   router->Trust(said.from);
-  outbox->Heard(said.from, said.echoes, peer_decoder.multipart());
+  outbox->Heard(said.from);
   links.Met(said.from, said.stamp.life);
   NoteAddress();
 }
@@ -416,7 +415,6 @@ bool PeerNetwork::MayReceive() {
 void PeerNetwork::Look() { impl_->sockets->Look(); }
 void PeerNetwork::Flush() { impl_->outbox->Look(); }
 void PeerNetwork::Tend() {
-  impl_->router->SetOlderPeers(impl_->outbox->HasOlderPeers());
   impl_->router->Tend(Router::Handshakes::kJudge);
   impl_->outbox->Look();
   impl_->outbox->Tend();

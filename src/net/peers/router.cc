@@ -18,8 +18,6 @@ namespace {
 constexpr int kEventsATend = 1024;
 constexpr int kPartsAReceive = 1024;
 constexpr auto kWeighEvery = std::chrono::milliseconds(10);
-// The size limit changes only after this delay, so that a single odd frame closes no connection.
-constexpr auto kLimitChangeDelay = std::chrono::milliseconds(50);
 // Frames that wait for one connection. Each is an echo or a refusal, of some hundred bytes.
 constexpr int kFramesBack = 256;
 
@@ -69,20 +67,8 @@ Status Router::SetKeys(const std::optional<Keys>& keys) {
   return Listen();
 }
 
-void Router::SetOlderPeers(bool any) {
-  if (std::exchange(has_older_peers_, any) != any) {
-    older_peers_changed_at_ = Clock::now();
-  }
-}
-
-bool Router::MustChangeLimit() const {
-  return has_older_peers_ != accepts_large_parts_ &&
-         Clock::now() - older_peers_changed_at_ >= kLimitChangeDelay;
-}
-
 Status Router::Listen() {
   socket_.reset();
-  accepts_large_parts_ = has_older_peers_;
   visitors_ = Visitors(port_);
   handshake_failed_ = skipping_ = false;
   const int duplicate = ::fcntl(listening_, F_DUPFD_CLOEXEC, 0);
@@ -95,9 +81,8 @@ Status Router::Listen() {
         ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_DISCONNECTED;
     zmq::socket_t& socket = socket_.emplace(sockets_, zmq::socket_type::router, kEvents).get();
     socket.set(zmq::sockopt::sndhwm, kFramesBack);
-    const std::size_t part_bytes = accepts_large_parts_ ? kMaxPeerFrameBytes : kFramePartBytes;
     socket.set(zmq::sockopt::maxmsgsize,
-               static_cast<std::int64_t>(part_bytes + (secret_ ? kSealBytes : 0)));
+               static_cast<std::int64_t>(kFramePartBytes + (secret_ ? kSealBytes : 0)));
     socket.set(zmq::sockopt::zap_domain, "cairn");
     if (secret_) {
       socket.set(zmq::sockopt::curve_server, true);
@@ -114,9 +99,7 @@ Status Router::Listen() {
 }
 
 void Router::Tend(Handshakes handshakes) {
-  // A node that is held up admits no new connection, so it keeps those that it has.
-  const bool reopens = !socket_ || (handshakes == Handshakes::kJudge && MustChangeLimit());
-  if (reopens && !Listen().ok()) {
+  if (!socket_ && !Listen().ok()) {
     return;
   }
   // A connection is known before it is admitted, and so before its first frame.

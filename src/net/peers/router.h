@@ -49,10 +49,6 @@ class Router {
   /// While the port has no keys, it admits only later connections that pass CheckLocalUser.
   void CheckUsers() { checks_users_ = true; }
 
-  /// Sets whether a peer runs an older release, which sends large frames in one part. Only then does the
-  /// socket accept parts above kFramePartBytes. Tend applies a change, which closes all connections.
-  void SetOlderPeers(bool any);
-
   /// What becomes of the handshakes that wait for this node.
   enum class Handshakes : std::uint8_t { kJudge, kKeepWaiting, kRefuse };
   /// Follows the connections that come and go, and keeps strangers within their bounds.
@@ -90,7 +86,6 @@ class Router {
   bool FollowConnections();
   void CheckUser(int fd);
   bool MayBeAnotherUser();
-  [[nodiscard]] bool MustChangeLimit() const;
   void SkipParts();
   [[nodiscard]] int connection() const;
   /// The frame's User-Id; empty if the link has no keys.
@@ -107,9 +102,6 @@ class Router {
   Visitors visitors_;
   Clock::time_point weighed_at_;
   bool checks_users_ = false;
-  bool has_older_peers_ = false;
-  Clock::time_point older_peers_changed_at_;
-  bool accepts_large_parts_ = false;
   bool handshake_failed_ = false;  // of the connection whose end is the next event
   bool skipping_ = false;          // the parts of a message that has too many
   zmq::message_t from_;

@@ -21,10 +21,6 @@ constexpr std::size_t kMaxServedProofBytes =
 /// An outcome of this size fits into the reply beside the largest request.
 constexpr std::size_t kMaxOutcomeBytes = std::size_t{512} << 10;
 
-constexpr const char* kTooOldForProofs =
-    "this client is too old for the cluster's proofs: it can't follow a change of members, and a "
-    "majority of the keys before that change is gone. Use the release that the nodes run";
-
 /// The place of the request that the call means. Requires: the block is applied.
 Result<std::uint32_t> PlaceIn(const Block& block, const api::ReceiptCall& call,
                               const kv::StateMachine& machine) {
@@ -64,23 +60,6 @@ Result<std::uint32_t> PlaceIn(const Block& block, const api::ReceiptCall& call,
   }
   return Status::NotFound("the block at slot " + std::to_string(block.slot()) +
                           " has no such request");
-}
-
-/// Whether a client that speaks that cluster version can check the receipt.
-Status CheckReadable(const Request& request, const api::ReceiptCall& call, ClusterVersion speaks) {
-  // Version 5 adds no kind of request.
-  if (std::min(VersionNeeded(request), kFourthVersion) <= speaks) {
-    return Status::Ok();
-  }
-  if (request.value.size() <= kMaxValueBytesAtFirst) {
-    return Status::Usage(
-        "this kind of request is newer than this client: use the release that the nodes run");
-  }
-  return call.hash_only
-             ? Status::Ok()
-             : Status(Code::kTooLarge,
-                      "the request has more than 1 MiB, which this client can't read: use "
-                      "--hash-only, or the release that the nodes run");
 }
 
 Slot AfterOf(const std::variant<api::HeadCall, api::ReceiptCall>& call) {
@@ -286,11 +265,6 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
   }
   replica::Heads& heads = replica_->heads();
   const bool renews = AwaitsRenewal(waiting);
-  const ClusterVersion speaks = waiting.from.max_version;
-  if (!heads.CanConvince(speaks)) {
-    door_->Reply(waiting.from, api::Answer{Code::kUsage, kTooOldForProofs, 0, {}, 0});
-    return true;
-  }
   if (heads.lost() && !heads.recovery_wanted()) {
     door_->Reply(waiting.from,
                  api::Answer{Code::kUnavailable, api::Describe(*heads.lost()), 0, {}, 0});
@@ -306,7 +280,7 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
   const Slot applied = durable_->machine->applied();
   const Slot slot = SlotOf(waiting.call, applied, now - waiting.since);
   if (!waiting.asked && applied >= slot) {
-    replica_->heads().Want(speaks);
+    heads.Want();
     waiting.asked = true;
   }
   Result<chain::Proof> proof = Status::Unavailable(
@@ -314,12 +288,9 @@ bool Proofs::Answer(Waiting& waiting, Micros now) {
                            "; its newest is " + std::to_string(applied)
       : heads.missing() != 0   ? "this node lacks a block that names the keys of the members"
       : heads.origin().empty() ? "the chain does not name the keys of the members yet: all nodes "
-                                 "must be up once with a release that supports proofs"
-      : heads.newest().size > slot
-          ? "too few of the members that this client knows have signed a head in time: start "
-            "them, or use the release that the nodes run"
-          : "no majority of the members has signed a head in time");
-  if (waiting.asked && heads.newest(speaks).size > slot) {
+                                 "must be up once"
+                               : "no majority of the members has signed a head in time");
+  if (waiting.asked && heads.newest().size > slot) {
     proof = std::visit([&](const auto& call) { return Prove(call, waiting); }, waiting.call);
   } else if (now - waiting.since < kHeadPatience) {
     return false;
@@ -346,12 +317,11 @@ Result<chain::Archive> Proofs::ReadArchive(const Waiting& waiting) {
     archive.heads.push_back(head.note);
   }
   archive.after = AfterOf(waiting.call);
-  return waiting.from.max_version < kFourthVersion ? chain::BeforeRegrouping(std::move(archive))
-                                                   : std::move(archive);
+  return archive;
 }
 
 Result<chain::Proof> Proofs::Prove(const api::HeadCall& call, const Waiting& waiting) {
-  const replica::GatheredHead& head = replica_->heads().newest(waiting.from.max_version);
+  const replica::GatheredHead& head = replica_->heads().newest();
   const Result<chain::Archive> archive = ReadArchive(waiting);
   const Result<BlockPtr> block = durable_->ledger->Read(head.size - 1);
   if (!archive.ok() || !block.ok()) {
@@ -362,7 +332,7 @@ Result<chain::Proof> Proofs::Prove(const api::HeadCall& call, const Waiting& wai
 
 Result<chain::Proof> Proofs::Prove(const api::ReceiptCall& call, Waiting& waiting) {
   const api::Caller* const caller = waiting.caller.get();
-  const std::string& head = replica_->heads().newest(waiting.from.max_version).note;
+  const std::string& head = replica_->heads().newest().note;
   const Result<chain::Archive> archive = ReadArchive(waiting);
   if (archive.ok() && !call.header.empty()) {
     chain::Proof block;
@@ -400,10 +370,6 @@ Result<chain::Proof> Proofs::Prove(const api::ReceiptCall& call, Waiting& waitin
                           "\": a receipt needs permission to read all of its keys");
   }
   if (place.value() < requests.size()) {
-    const Status readable = CheckReadable(requests[place.value()], call, waiting.from.max_version);
-    if (!readable.ok()) {
-      return readable;
-    }
     // The cluster's own requests change no keys, and a renewal is proven under an older head.
     const api::OperationRow* const row = api::FindOperation(requests[place.value()].op);
     std::get<api::ReceiptCall>(waiting.call).with_outcome &= row != nullptr && row->of_clients;

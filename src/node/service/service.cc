@@ -203,12 +203,6 @@ std::size_t Service::ServeOwed(engine::InboundCall& call) {
           return 0;
         } else {
           api::ReplyBody reply = Serve(body);
-          if (auto* trace = std::get_if<api::TracePart>(&reply);
-              trace != nullptr && call.address.max_version < kSecondVersion) {
-            std::erase_if(trace->events, [](const api::TraceEvent& event) {
-              return event.verb >= api::TraceVerb::kTakeOver;
-            });
-          }
           if (call.caller != nullptr) {
             MaskFor(*call.caller, &reply);
           }

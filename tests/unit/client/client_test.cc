@@ -320,22 +320,6 @@ TEST_F(ClientTest, AShortTimeoutStillReachesASecondNode) {
   EXPECT_EQ(fake_.now - before, 100'000U);
 }
 
-TEST_F(ClientTest, SendsNoLargeValueToAnOlderProgramAndNoticesANewOne) {
-  const std::string value(kMaxValueBytesAtFirst + 1, 'v');
-  for (auto& [id, node] : fake_.nodes) {
-    node.welcome.speaks = kFirstVersion;
-  }
-  const OperationResult refused = client_.Put("k", value);
-  EXPECT_EQ(refused.code, Code::kUsage);
-  EXPECT_NE(refused.message.find("needs cluster version 2"), std::string::npos);
-  EXPECT_TRUE(fake_.order.empty());
-  for (auto& [id, node] : fake_.nodes) {
-    node.welcome.speaks = kSecondVersion;
-  }
-  fake_.MakeEnvironment().sleep(kSecond);
-  EXPECT_TRUE(client_.Put("k", value).ok());
-}
-
 TEST_F(ClientTest, KeepsToTheLimitsToTheByte) {
   const std::string key(kMaxKeyBytes, 'k');
   const std::string value(kMaxValueBytes, 'v');

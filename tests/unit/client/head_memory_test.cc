@@ -99,7 +99,7 @@ TEST_F(HeadMemoryTest, ARecoveryIsAcceptedOnce) {
   EXPECT_TRUE(memory_.Check({}, stage.trusted(), file).ok());
 }
 
-TEST_F(HeadMemoryTest, AHeadOfOtherMembersContinuesTheOldOneAndLeavesItsFileToOlderPrograms) {
+TEST_F(HeadMemoryTest, AHeadOfOtherMembersReplacesTheOldOneInItsFile) {
   chain::RegroupStage stage;
   const auto take = [&](const chain::Proof& proof) {
     return memory_.Take(proof, CheckProof(proof, stage.trusted()).value());
@@ -111,8 +111,22 @@ TEST_F(HeadMemoryTest, AHeadOfOtherMembersContinuesTheOldOneAndLeavesItsFileToOl
   ASSERT_TRUE(take(stage.HeadProof({"4", "5"}, 3)).ok());
   EXPECT_EQ(memory_.SizeOf(stage.origin()), stage.size());
   EXPECT_EQ(take(first).code(), Code::kUnavailable);
-  std::ifstream file(path, std::ios::binary);
-  EXPECT_EQ(std::string(std::istreambuf_iterator<char>(file), {}), FormatProof(first));
+  EXPECT_EQ(memory_.PathOf(stage.origin()), path);
+}
+
+TEST_F(HeadMemoryTest, TheFileHeadV4OfAnEarlierReleaseIsReadAndContinued) {
+  chain::RegroupStage stage;
+  const auto take = [&](const chain::Proof& proof) {
+    return memory_.Take(proof, CheckProof(proof, stage.trusted()).value());
+  };
+  ASSERT_TRUE(take(stage.HeadProof({"1", "2"})).ok());
+  stage.ReplaceAll();
+  const Slot size = stage.size();
+  std::ofstream(memory_.PathOf(stage.origin()) + "-v4") << FormatProof(stage.HeadProof({"4", "5"}));
+  EXPECT_EQ(memory_.SizeOf(stage.origin()), size);
+  stage.Put();
+  ASSERT_TRUE(take(stage.HeadProof({"4", "5"}, size)).ok());
+  EXPECT_EQ(memory_.SizeOf(stage.origin()), size + 1);
 }
 
 TEST_F(HeadMemoryTest, WithoutADirectoryEveryHeadIsTaken) {

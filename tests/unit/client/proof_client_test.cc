@@ -91,12 +91,13 @@ TEST_F(ProofClientTest, ANodeThatIgnoresTheKeptFileIsReported) {
   Show(Honest(), 30);
   const Result<HeadMemory::Met> kept = AskHead();
   ASSERT_TRUE(kept.ok()) << kept.status().message();
+  Show(Honest(), 40);
   const Status status =
-      Ask([](ProofClient& proofs) { return proofs.Head(0); },
+      Ask([](ProofClient& proofs) { return proofs.HeadSince(0, 0); },
           {.cluster_key = "", .kept = std::make_shared<chain::Proven>(kept->proven)})
           .status();
-  EXPECT_EQ(status.code(), Code::kUsage);
-  EXPECT_TRUE(Contains(status.message(), "older release, which ignores --after"));
+  EXPECT_EQ(status.code(), Code::kIntegrity);
+  EXPECT_TRUE(Contains(status.message(), "it was not made after")) << status.message();
 }
 
 TEST_F(ProofClientTest, TheKeyInTheClusterFileCounts) {

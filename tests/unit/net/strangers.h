@@ -27,6 +27,12 @@ class RawConnection {
 
   /// Ignores errors, because the other side may close the connection at any time.
   void Say(const std::string& bytes) { (void)send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL); }
+  /// Returns whether the first 256 bytes from the other side contain the text.
+  [[nodiscard]] bool HasReceived(std::string_view text) const {
+    std::string bytes(256, '\0');
+    return recv(fd_, bytes.data(), bytes.size(), MSG_PEEK | MSG_DONTWAIT) > 0 &&
+           bytes.find(text) != std::string::npos;
+  }
   /// Whether the other side has closed the connection.
   [[nodiscard]] bool Ended() const {
     pollfd item{fd_, POLLRDHUP, 0};

@@ -27,7 +27,7 @@ class DriverTest : public ::testing::Test {
   void SetUp() override {
     auto port = net::Listener::Open({.max_frame_bytes = net::kMaxPeerFrameBytes,
                                      .most_held = net::kMaxPeerFrameBytes,
-                                     .most_unsent = 1,
+                                     .most_unsent = net::kMaxPeerFrameBytes,
                                      .most_connections = 16},
                                     "127.0.0.1", cluster_.nodes[1].peer_port, "peer_port");
     ASSERT_TRUE(port.ok()) << port.status().message();
@@ -83,10 +83,21 @@ class DriverTest : public ::testing::Test {
       while (decoder_.left() > 0) {
         auto body = decoder_.Next();
         ASSERT_TRUE(body.ok()) << body.status().message();
+        if (const auto* ask = std::get_if<net::AskEcho>(&body.value())) {
+          SendEcho(header.value(), *ask);
+          continue;
+        }
         heard_.push_back({header->stamp.commits,
                           std::get<replica::Message>(net::PeerBody(std::move(body).value()))});
       }
     }
+  }
+  /// Without echoes, node 1 would reconnect after a few seconds, and could lose a message.
+  void SendEcho(const net::PeerHeader& header, const net::AskEcho& ask) {
+    net::ZmtpFrame frame;
+    const auto allocate = [&frame](std::size_t bytes) { return frame.Allocate(bytes); };
+    ASSERT_TRUE(net::PeerEncoder().Encode(header, net::Echo{ask.offset}, allocate).ok());
+    EXPECT_TRUE(port_->Send(port_->from(), std::move(frame), false));
   }
   /// The first message of that type; null if none has come yet.
   template <typename Verb>

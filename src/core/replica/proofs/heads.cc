@@ -14,8 +14,6 @@ constexpr Micros kHeadInterval = 100'000;
 constexpr Micros kLongestHeadPause = 2 * kSecond;
 /// Known keys are too few for this time before proofs count as lost: kept heads may be on their way.
 constexpr Micros kLostAfter = 2 * kSecond;
-/// A whole head waits at least so long for the signatures that older clients need. Then a new one is begun.
-constexpr Micros kHeadLingers = 400'000;
 
 }  // namespace
 
@@ -35,31 +33,12 @@ void Heads::KnowSigners(KnownHeads known) {
   }
 }
 
-void Heads::Want(ClusterVersion speaks) {
-  Renew(&wish_);
-  if (speaks < kFourthVersion) {
-    Renew(&older_);
+void Heads::Want() {
+  if (core_.now - newest_began_ > kHeadInterval) {
+    newest_ = {};  // The head's signatures may be old, although no block has followed.
   }
-}
-
-void Heads::Renew(Wish* wish) const {
-  if (core_.now - wish->began > kHeadInterval) {
-    wish->head = {};  // it may be old, though nothing has happened since
-  }
-  wish->size = core_.machine->applied() + 1;
-  wish->until = core_.now + core_.options.timing.expire;
-}
-
-bool Heads::CanConvince(ClusterVersion speaks) const {
-  if (!IsTooOldForLists(speaks)) {
-    return true;
-  }
-  const Signers& known = succession_.ListBeforeRegrouping().signers;
-  const auto left = std::ranges::count_if(lists().back().signers, [&known](const auto& each) {
-    const auto signer = known.find(each.first);
-    return signer != known.end() && signer->second.key == each.second.key;
-  });
-  return static_cast<std::size_t>(left) >= QuorumOf(known.size());
+  wanted_ = core_.machine->applied() + 1;
+  wanted_until_ = core_.now + core_.options.timing.expire;
 }
 
 void Heads::WantRecovery() {
@@ -145,17 +124,14 @@ void Heads::Run() {
     return;
   }
   Watch();
-  if (core_.now >= lingers_until_) {
-    lingering_.reset();
-  }
-  if (!IsOpen(wish_) && !OlderClientWaits() && !succession_.MustKeep()) {
+  if (!IsWanted() && !succession_.MustKeep()) {
     collection_.reset();
   } else if (!collection_ && (began_ == 0 || core_.now >= began_ + kHeadInterval)) {
     Begin();
   } else if (collection_ && core_.now >= collection_->asked_at + collection_->pause) {
     // Nobody can sign this size any more if pruning has dropped its hashes, so a stalled head is replaced.
     const bool is_stalled = core_.now >= collection_->began + 2 * core_.AtLeast(kLongestHeadPause);
-    is_stalled && collection_->size < wish_.size && !succession_.MustKeep() ? Begin() : Ask();
+    is_stalled && collection_->size < wanted_ && !succession_.MustKeep() ? Begin() : Ask();
   }
 }
 
@@ -259,25 +235,18 @@ void Heads::TakeSignature(const Cosigned& own, chain::NoteSignature log) {
 }
 
 void Heads::OnCosigned(NodeId from, const Cosigned& cosigned) {
-  if (lingering_ && cosigned.size == lingering_->size && cosigned.root == lingering_->root) {
-    Take(from, cosigned, &*lingering_);
-    WeighLingering();
-  }
   if (!collection_ || cosigned.size != collection_->size) {
     return;
   }
-  Take(from, cosigned, &*collection_);
-  if (collection_->root) {
-    Weigh();
-  }
-}
-
-void Heads::Take(NodeId from, const Cosigned& cosigned, Collection* collection) const {
+  // The chain may not name the sender's key, for example because the sender has lost its disk.
   const SignerKey* const key = succession_.KeyAt(from, cosigned.size);
   if (key != nullptr &&
       chain::IsCosignedBy(*key, {origin(), cosigned.size, cosigned.root}, cosigned.cosignature)) {
-    collection->signed_by[from] = {*key, cosigned};
-  }  // else the chain does not name its key, for example because its disk was lost
+    collection_->signed_by[from] = {*key, cosigned};
+  }
+  if (collection_->root) {
+    Weigh();
+  }
 }
 
 void Heads::Weigh() {
@@ -324,24 +293,11 @@ GatheredHead Heads::HeadOf(const Collection& whole) const {
 }
 
 void Heads::Finish() {
-  Collection done = *std::exchange(collection_, std::nullopt);
-  wish_.head = HeadOf(done);
-  wish_.began = done.began;
-  if (succession_.MustKeep() && Keep(wish_.head.note) && done.size < wish_.size) {
+  newest_ = HeadOf(*collection_);
+  newest_began_ = collection_->began;
+  collection_.reset();
+  if (succession_.MustKeep() && Keep(newest_.note) && newest_.size < wanted_) {
     began_ = 0;  // a client waits for a larger head
-  }
-  if (OlderClientWaits()) {
-    lingering_ = std::move(done);
-    lingers_until_ = core_.now + 2 * core_.AtLeast(kHeadLingers / 2);
-    WeighLingering();
-  }
-}
-
-void Heads::WeighLingering() {
-  if (lingering_ && IsSignedByMajority(*lingering_, succession_.ListBeforeRegrouping())) {
-    older_.head = HeadOf(*lingering_);
-    older_.began = lingering_->began;
-    lingering_.reset();
   }
 }
 

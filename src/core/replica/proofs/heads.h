@@ -19,9 +19,6 @@
 // M3: a change of voters brings a list of version 3. The change is settled when a quorum of
 // the new voters has stored a head that covers this list. A removed voter may have to sign that head.
 //
-// M4: a client below cluster version 4 refuses such lists. It takes a head that a majority of the last list
-// before them has signed, so a whole head goes on to gather signatures while such a client waits.
-//
 // The replica signs nothing itself: it tells the driver what to sign (SignHead).
 
 #include <map>
@@ -49,13 +46,8 @@ class Heads {
   Heads(Core& core, KnownHeads known);
 
   /// A client wants a head that covers all that is applied now. newest() has one after a while.
-  /// `speaks`: the cluster version that the client reads.
-  void Want(ClusterVersion speaks = kNewestVersion);
-  [[nodiscard]] const GatheredHead& newest(ClusterVersion speaks = kNewestVersion) const {
-    return IsTooOldForLists(speaks) ? older_.head : wish_.head;
-  }
-  /// False if the signers no longer have a majority of the last keys that such a client can know.
-  [[nodiscard]] bool CanConvince(ClusterVersion speaks) const;
+  void Want();
+  [[nodiscard]] const GatheredHead& newest() const { return newest_; }
   /// The cluster key; empty: the chain names no signers yet.
   [[nodiscard]] const std::string& origin() const { return succession_.origin(); }
   /// After each kIdentify request.
@@ -125,35 +117,15 @@ class Heads {
     std::map<NodeId, Signed> signed_by = {};
   };
 
-  /// What clients of one kind want, and the newest head for them.
-  struct Wish {
-    GatheredHead head;
-    Micros began = 0;  // the gathering of that head
-    Slot size = 0;     // the least one that is wanted
-    Micros until = 0;
-  };
-
-  [[nodiscard]] bool IsTooOldForLists(ClusterVersion speaks) const {
-    return speaks < kFourthVersion && !lists().empty() && lists().back().regrouped;
-  }
-  void Renew(Wish* wish) const;
-  [[nodiscard]] bool IsOpen(const Wish& wish) const {
-    return wish.head.size < wish.size && core_.now < wish.until;
-  }
-  /// Whether an older client waits, and no whole head gathers signatures for it.
-  [[nodiscard]] bool OlderClientWaits() const {
-    return IsTooOldForLists(kFirstVersion) && IsOpen(older_) && !lingering_;
+  [[nodiscard]] bool IsWanted() const {
+    return newest_.size < wanted_ && core_.now < wanted_until_;
   }
   void Serve();
   void Begin();
   void Ask();
-  /// Adds the signature if it is right, and the chain names its key.
-  void Take(NodeId from, const Cosigned& cosigned, Collection* collection) const;
   /// Checks what has come, and ends the gathering if the head is whole.
   void Weigh();
   void Finish();
-  /// Gives the lingering head to older clients if it convinces them.
-  void WeighLingering();
   [[nodiscard]] GatheredHead HeadOf(const Collection& whole) const;
   /// Keeps the head if those whom a verifier knows so far have signed it.
   bool Keep(const std::string& note);
@@ -172,10 +144,10 @@ class Heads {
   std::vector<std::string> unread_;  // the notes of the kept heads, while a block is missing
   std::map<NodeId, AskHead> asked_;
   std::optional<Collection> collection_;
-  Wish wish_;
-  Wish older_;                           // of clients that can't read lists of version 3
-  std::optional<Collection> lingering_;  // a whole head that does not convince them yet
-  Micros lingers_until_ = 0;
+  GatheredHead newest_;
+  Micros newest_began_ = 0;  // when the gathering of `newest_` began
+  Slot wanted_ = 0;          // the smallest size of a head that satisfies the waiting clients
+  Micros wanted_until_ = 0;
   Micros began_ = 0;  // the last gathering
   std::map<NodeId, std::string> forks_;
   Micros watch_at_ = 0;

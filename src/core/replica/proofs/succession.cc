@@ -114,12 +114,6 @@ const SignerList& Succession::TrustedList() const {
   return kept_.empty() ? lists_.front() : ListAt(KeptSize());
 }
 
-const SignerList& Succession::ListBeforeRegrouping() const {
-  // The first list has version 2.
-  return *std::prev(
-      std::ranges::partition_point(lists_, [](const SignerList& list) { return !list.regrouped; }));
-}
-
 const SignerKey* Succession::KeyAt(NodeId node, Slot size) const {
   const Slot trusted = TrustedList().last;
   for (const SignerList* list = &ListAt(size);; list = &ListAt(list->last)) {

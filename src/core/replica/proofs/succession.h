@@ -56,8 +56,6 @@ class Succession {
   [[nodiscard]] bool MustKeep() const { return KeptSize() <= lists_.back().last; }
   /// The signers as of the first `size` blocks.
   [[nodiscard]] const SignerList& ListAt(Slot size) const;
-  /// The last list that verifiers below cluster version 4 can read.
-  [[nodiscard]] const SignerList& ListBeforeRegrouping() const;
   /// The key with which the node signs a head of this size: that of ListAt, or its last one if it was
   /// removed and no kept head covers that yet. Null if its signature is of no use.
   [[nodiscard]] const SignerKey* KeyAt(NodeId node, Slot size) const;

@@ -6,7 +6,6 @@
 #include "base/common/check.h"
 #include "base/common/limits.h"
 #include "net/wire/tcp.h"
-#include "node/door/native/old_clients.h"
 
 namespace cairn::door {
 namespace {
@@ -182,8 +181,6 @@ void ClientDoor::OpenFrame() {
     Drop("dropped a message from " + remote_ + " to the client port: " + opened.status().message());
     return;
   }
-  said_.old_client = opened->version == net::kOldClientVersion;
-  said_.max_version = opened->speaks;
   may_be_astray_ = opened->cluster.formed && !membership_.cluster.formed;
   Status allowed = port_->access();
   if (allowed.ok()) {
@@ -214,9 +211,6 @@ std::optional<InboundCall> ClientDoor::TakeCall() {
   }
   ReturnAddress client = AddressOf(call.id);
   client.bytes = BytesOf(call.body.value());
-  if (client.max_version < kSecondVersion) {
-    client.txn_writes = WritingBranches(call.body.value());
-  }
   Account& account = accounts_[client.connection];
   ++account.calls;
   account.bytes += client.bytes;
@@ -256,10 +250,6 @@ void ClientDoor::Refuse(std::uint64_t call_id, const Status& why, NodeId leader)
 void ClientDoor::Reply(const ReturnAddress& to, const api::ReplyBody& body) {
   if (port_->unsent(to.connection) >= kMostLeft || port_->unsent() >= kMostUnsent + kMostLeft) {
     ++lost_;  // the client will ask again if it still exists
-  } else if (to.old_client && std::holds_alternative<api::ChainPart>(body)) {
-    replies_.Add(to, ForOldClient(std::get<api::ChainPart>(body)));
-  } else if (const std::optional<api::ReplyBody> older = InOlderTerms(to, body)) {
-    replies_.Add(to, *older);
   } else {
     replies_.Add(to, body);
   }

@@ -20,11 +20,6 @@ ReplyQueue::ReplyQueue(net::ClientHeader header, net::Listener* port, net::WarnL
 
 void ReplyQueue::Add(const ReturnAddress& to, const api::ReplyBody& body) {
   Connection& connection = ConnectionOf(to);
-  if (connection.old_client != to.old_client) {
-    Send(connection);
-    connection.old_client = to.old_client;
-    connection.batch = NewBatch(to.old_client);
-  }
   if (!connection.batch.Fits(body)) {
     Send(connection);
   }
@@ -37,19 +32,13 @@ void ReplyQueue::Add(const ReturnAddress& to, const api::ReplyBody& body) {
   }
 }
 
-net::ReplyBatch ReplyQueue::NewBatch(bool old_client) const {
-  net::ClientHeader header = header_;
-  header.version = old_client ? net::kOldClientVersion : header.version;
-  return net::ReplyBatch(header);
-}
-
 ReplyQueue::Connection& ReplyQueue::ConnectionOf(const ReturnAddress& to) {
   const auto [place, added] = places_.try_emplace(to.connection, used_);
   if (!added) {
     return connections_[place->second];
   }
   if (used_ == connections_.size()) {
-    connections_.push_back({.batch = NewBatch(false)});
+    connections_.push_back({.batch = net::ReplyBatch(header_)});
   }
   Connection& connection = connections_[used_++];
   connection.id = to.connection;
@@ -91,7 +80,7 @@ void ReplyQueue::Send(Connection& connection, std::uint64_t call_id, const api::
                                         : connection.batch.WriteWith(call_id, *last, allocate);
   if (!status.ok()) {
     limiter_->Warn("to a client: " + status.message());
-    connection.batch = NewBatch(connection.old_client);
+    connection.batch = net::ReplyBatch(header_);
   }
   if (!status.ok() || !port_->Send(connection.id, std::move(frame), connection.delimited)) {
     unsent_ += replies;

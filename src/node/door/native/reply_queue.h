@@ -33,10 +33,8 @@ class ReplyQueue {
   struct Connection {
     std::uint64_t id = 0;
     bool delimited = false;
-    bool old_client = false;  // the header of the batch is for one
     net::ReplyBatch batch;
   };
-  [[nodiscard]] net::ReplyBatch NewBatch(bool old_client) const;
   Connection& ConnectionOf(const ReturnAddress& to);
   /// Sends the queued replies, and `last` as the answer to that call.
   void Send(Connection& connection, std::uint64_t call_id = 0, const api::Answer* last = nullptr);

@@ -138,17 +138,10 @@ TEST_F(RetentionVerbsTest, OnlyAnOrderThatWasNeverSentIsSurelyNotApplied) {
   EXPECT_EQ(Cairn({"prune", "--yes"}), 4) << err_;
 }
 
-TEST_F(RetentionVerbsTest, OlderNodesKeepAllBlocksAndGetNoOrderThatTheyCannotRead) {
+TEST_F(RetentionVerbsTest, AnUpgradeChoosesTheNewestVersionThatTheNodesSupport) {
   for (auto& [id, node] : fake_.nodes) {
     node.welcome.speaks = status_[id].speaks = kSecondVersion;
   }
-  EXPECT_EQ(Cairn({"retain"}), 0) << err_;
-  EXPECT_EQ(out_, "retain all\n");
-  EXPECT_EQ(Cairn({"retain", "1d", "--yes"}), 2);
-  EXPECT_EQ(Cairn({"prune", "--yes"}), 2);
-  EXPECT_TRUE(Said("too old")) << err_;
-  EXPECT_TRUE(orders_.empty());
-
   EXPECT_EQ(Cairn({"upgrade", "--dry-run"}), 0) << err_;
   EXPECT_EQ(Cairn({"upgrade", "--dry-run", "--to", "3"}), 2) << err_;
   EXPECT_EQ(orders_.back().version, kFirstVersion) << "a dry run orders no new version";

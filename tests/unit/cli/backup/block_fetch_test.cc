@@ -101,12 +101,11 @@ TEST_F(BlockFetchTest, GivesUpWithTheReasonOfEachNode) {
             "3: its block does not link to the previous one; see `cairn status`, and try again");
 }
 
-TEST_F(BlockFetchTest, FollowersComeFirstAndOldNodesAreLeftOut) {
-  const auto runs = [this](NodeId node, const char* role, bool is_old) {
+TEST_F(BlockFetchTest, FollowersComeFirst) {
+  const auto runs = [this](NodeId node, const char* role) {
     fake_.nodes[node].answer = [=](const api::CallBody& body) -> api::ReplyBody {
       if (std::holds_alternative<api::BackupCall>(body)) {
-        return is_old ? client::FakeCluster::Failed(Code::kUsage, "no such verb")
-                      : api::BackupPart{};
+        return api::BackupPart{};
       }
       api::StatusReport report;
       report.replica.node = node;
@@ -116,15 +115,10 @@ TEST_F(BlockFetchTest, FollowersComeFirstAndOldNodesAreLeftOut) {
     };
   };
   const chain::Head head{"origin", kNewest + 1, {}};
-  runs(1, "leader", false);
-  runs(2, "follower", true);
-  runs(3, "follower", false);
-  EXPECT_EQ(FindBackupNodes(&client_, {}, head)->order, (std::vector<NodeId>{3, 1}));
-  runs(1, "leader", true);
-  fake_.nodes[3].up = false;
-  const Status status = FindBackupNodes(&client_, {}, head).status();
-  EXPECT_EQ(status.code(), Code::kUsage);
-  EXPECT_NE(status.message().find("nodes 1 and 2 is too old"), std::string::npos);
+  runs(1, "leader");
+  runs(2, "follower");
+  runs(3, "follower");
+  EXPECT_EQ(FindBackupNodes(&client_, {}, head)->order, (std::vector<NodeId>{2, 3, 1}));
 }
 
 TEST_F(BlockFetchTest, AFullBackupTakesTheBaseOfANodeThatIsUpToDate) {

@@ -145,8 +145,10 @@ TEST(RenderTest, AStatusInJsonHasTheDocumentedFields) {
           R"(","links":{"2":"up","3":"cut"},"goal":0,"lost":0,)"
           R"("full":false,"verified":0,"sessions":0,"longest_turn_us":0,"notes":[],"formed":null,)"
           R"("cluster_key":null,"era":null,"cluster_version":1,"speaks":1,"backup_age":null,)"
-          R"("backup_slot":null,)" +
-          unknown_pruning);
+          R"("backup_slot":null,"retain":"all","retain_seconds":null,"drop_hashes":false,"base":0,)"
+          R"("base_bytes":0,"lost_parts":0,"pending_checkpoint":null,"agreed_checkpoint":null,)"
+          R"("disk":{"total":0,"ledger":0,"state":0,"versions":0,"history":0,"checkpoints":0},)"
+          R"("live_bytes":0,"prune_waits":null,"wrong_digest":false})");
   EXPECT_EQ(
       text::Dump(json["nodes"][1]),
       R"({"id":2,"reachable":false,"role":null,"ballot":null,"promised":null,"accepted":null,)"
@@ -188,6 +190,7 @@ TEST(RenderTest, WhatANodeIsBusyWithIsInItsStatus) {
   EXPECT_NE(
       text.find("answer from node 3\n"
                 "cluster version 1\n"
+                "retain all\n"
                 "node 2: catching up: 1,200 of 52,000 blocks\n"
                 "node 2: 3 decided blocks are lost on its disk or unverified, and being repaired\n"
                 "node 2: its disk is full: it takes no new blocks until space is freed\n"
@@ -251,7 +254,8 @@ TEST(RenderTest, AStatusForPeopleIsATableAndASentence) {
             "3     -                                                                              "
             "no answer\n"
             "node 1 leads; 2 of 3 nodes answer; no answer from node 3\n"
-            "cluster version 1\n");
+            "cluster version 1\n"
+            "retain all\n");
 }
 
 TEST(RenderTest, TheClustersIdentityIsInItsStatus) {

@@ -12,10 +12,8 @@ namespace {
 TEST(RetentionTextTest, StatusShowsPolicySizeAndCheckpoints) {
   std::vector<client::NodeReport> reports = {Report(1, "leader", 900, 1, true),
                                              Report(2, "follower", 700, 1, true), Silent(3)};
-  EXPECT_EQ(RetentionLines(reports), "") << "older nodes can't tell";
   api::StatusReport& leader = *reports[0].report;
   api::StatusReport& behind = *reports[1].report;
-  leader.replica.speaks = behind.replica.speaks = kThirdVersion;
   leader.replica.policy = {RetentionPolicy::Kind::kPeriod, 3600, true};
   leader.replica.base = leader.replica.agreed = behind.replica.pending = 600;
   leader.replica.base_bytes = 2048;

@@ -47,43 +47,6 @@ TEST_F(ExchangeTest, ABrokenConnectionCostsMilliseconds) {
   EXPECT_EQ(client_.Put("k", "v").node, 1U);
 }
 
-TEST_F(ExchangeTest, ACommandNamesTheLeaderThatIsTooOldForIt) {
-  fake_.nodes[1].welcome.speaks = kFirstVersion;
-  fake_.nodes[1].welcome.leader = 1;
-  const OperationResult result = client_.Manage({.node = 2});
-  EXPECT_EQ(result.code, Code::kUsage);
-  EXPECT_TRUE(result.message.starts_with("node 1 runs a release that is too old"))
-      << result.message;
-}
-
-TEST_F(ExchangeTest, ACommandPassesAFollowerThatIsTooOldForIt) {
-  fake_.nodes[1].welcome.speaks = kFirstVersion;
-  fake_.nodes[1].welcome.leader = 4;
-  const OperationResult result = client_.Manage({.node = 2});
-  EXPECT_TRUE(result.ok()) << result.message;
-  EXPECT_EQ(result.node, 4U);
-}
-
-TEST_F(ExchangeTest, ACommandEndsWhenAllNodesAreTooOldForIt) {
-  for (auto& [id, node] : fake_.nodes) {
-    node.welcome.speaks = kFirstVersion;
-  }
-  EXPECT_EQ(client_.Manage({.node = 2}).code, Code::kUsage);
-  EXPECT_TRUE(fake_.order.empty());
-  for (const auto& [id, node] : fake_.nodes) {
-    EXPECT_EQ(node.hellos, 1) << id;
-  }
-}
-
-TEST_F(ExchangeTest, ACommandJudgesANodeByTheProgramThatItRunsNow) {
-  fake_.nodes[1].welcome.leader = 1;
-  ASSERT_TRUE(client_.Put("k", "v").ok());
-  fake_.nodes[1].welcome.speaks = kFirstVersion;
-  EXPECT_EQ(client_.Manage({.node = 2}).code, Code::kUsage);
-  fake_.nodes[1].welcome.speaks = kSecondVersion;
-  EXPECT_TRUE(client_.Manage({.node = 2}).ok());
-}
-
 TEST_F(ExchangeTest, AnUpgradeThatALeaderMayHaveProposedHasAnUnknownOutcome) {
   const api::ManageCall upgrade{.kind = api::ManageCall::Kind::kUpgrade, .version = kNewestVersion};
   fake_.SetAnswers([](const api::CallBody&) { return FakeCluster::NoMajority(); });

@@ -2,6 +2,7 @@
 // A chain whose signers come and go. A key has a name such as "2" or "2b", whose first digit is its node.
 // The keys "1", "2" and "3" sign from slot 2 on.
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -109,5 +110,15 @@ class RegroupStage {
   Archive archive_;
   SignerList list_;
 };
+
+/// Returns the archive from which releases up to 0.6.0 made proofs for clients of 0.2. Such a proof ends its
+/// steps before the first list of version 3, and must stay verifiable.
+inline Archive BeforeRegrouping(Archive archive) {
+  const auto first = std::ranges::find_if(archive.changes, [](const BlockPtr& block) {
+    return std::ranges::any_of(block->requests, RegroupsSigners);
+  });
+  archive.changes.erase(first, archive.changes.end());
+  return archive;
+}
 
 }  // namespace cairn::chain

@@ -30,7 +30,6 @@ TEST_F(RegroupTest, TheFirstKeyVerifiesAReceiptAfterAllNodesAreReplaced) {
   const Result<Proven> proven = CheckProof(receipt, stage_.trusted());
   ASSERT_TRUE(proven.ok()) << proven.status().message();
   EXPECT_EQ(proven->signers, RegroupStage::Named({"1b", "4", "5"}));
-  EXPECT_TRUE(HasRegrouping(receipt));
   EXPECT_TRUE(ClaimedBy(receipt).recoveries.empty()) << "a whole list is no recovery";
 }
 
@@ -86,7 +85,7 @@ TEST_F(RegroupTest, AProofHoldsWithAndWithoutARecoveryWhoseLostKeysAreBack) {
   EXPECT_TRUE(CheckProof(receipt, Accepting(3)).ok());
 }
 
-TEST_F(RegroupTest, AProofForAnOlderClientEndsItsStepsBeforeTheFirstRegrouping) {
+TEST_F(RegroupTest, AStoredProofThatEndsItsStepsBeforeTheFirstRegroupingVerifies) {
   stage_.Rekey("3b");
   stage_.Keep({"1", "2"});
   stage_.Regroup({"1", "2", "3b", "4"});
@@ -97,7 +96,6 @@ TEST_F(RegroupTest, AProofForAnOlderClientEndsItsStepsBeforeTheFirstRegrouping) 
   const Archive older = BeforeRegrouping(stage_.archive());
   const Result<Proof> receipt = ReceiptBy({"2", "3b", "4"}, older);
   ASSERT_TRUE(receipt.ok()) << receipt.status().message();
-  EXPECT_FALSE(HasRegrouping(receipt.value()));
   const Result<Proven> proven = CheckProof(receipt.value(), stage_.trusted());
   ASSERT_TRUE(proven.ok()) << proven.status().message();
   EXPECT_EQ(proven->signers, RegroupStage::Named({"1", "2", "3b"}));

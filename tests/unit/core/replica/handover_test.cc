@@ -152,19 +152,5 @@ TEST_F(HandoverTest, ALeaderThatStopsStaysInOfficeIfTheOthersAreNoQuorum) {
   EXPECT_TRUE(node_->HasLeft());
 }
 
-TEST_F(HandoverTest, AnOlderLeaderGetsNoCallOfAnAdminAndIsNotBelieved) {
-  node_.Follow(3);
-  node_->Manage(1, {.node = 2});
-  node_.Hear(3, ForwardAnswer{1, {Code::kOk, {}, 1, {}, 3}});  // as to a read
-  node_.Peer(3).speaks = kFirstVersion;
-  node_.Pass(10'000);
-  node_->Manage(2, {.node = 2});
-  node_.Pass(20'000);  // The next heartbeat shows that the leader was not restarted.
-  EXPECT_EQ(node_.Said<ForwardRead>().size(), 1U);
-  ASSERT_EQ(node_.answers.size(), 2U);
-  EXPECT_EQ(node_.answers[0].answer.code, Code::kUsage);
-  EXPECT_EQ(node_.answers[1].answer.code, Code::kUsage);
-}
-
 }  // namespace
 }  // namespace cairn::replica

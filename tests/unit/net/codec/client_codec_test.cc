@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "proto/client.pb.h"
 #include "unit/net/random_messages.h"
 
 namespace cairn::net {
@@ -95,6 +96,24 @@ TEST(ClientCodecTest, EveryReplyArrivesAsItWasSentInItsPlace) {
     }
     EXPECT_EQ(decoder.left(), 0U);
   }
+}
+
+TEST(ClientCodecTest, UnknownReasonsAndNoteCodesAreHarmless) {
+  api::StatusReport report;
+  report.replica.node = 1;
+  report.AddNote(api::NoteCode{200}, "a note of a later release");
+  wire::ReplyEnvelope envelope;
+  ASSERT_TRUE(envelope.ParseFromString(
+      ReplyFrame({.cluster = {}, .node = 1}, 1, {api::Answer{}, api::Answer{}, report}).value()));
+  envelope.mutable_replies(0)->mutable_answer()->set_reason(200);
+  envelope.mutable_replies(1)->mutable_answer()->set_reason(258);
+  const std::string frame = envelope.SerializeAsString();
+  ReplyDecoder decoder;
+  ASSERT_TRUE(decoder.Open(frame).ok());
+  EXPECT_EQ(std::get<api::Answer>(decoder.Next().value().body).reason, Reason{200});
+  EXPECT_EQ(std::get<api::Answer>(decoder.Next().value().body).reason, Reason::kNone);
+  EXPECT_EQ(std::get<api::StatusReport>(decoder.Next().value().body).coded_notes,
+            report.coded_notes);
 }
 
 TEST(ClientCodecTest, ABadCallIsRefusedByItsIdAndTheOthersAreTaken) {

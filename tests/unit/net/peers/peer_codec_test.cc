@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "proto/peer.pb.h"
 #include "unit/net/random_messages.h"
 
 namespace cairn::net {
@@ -44,6 +45,14 @@ replica::ForwardWrite Put(const std::string& value) {
   request.key = "key";
   request.value = value;
   return {.token = 1, .request = std::move(request)};
+}
+
+// A node of 0.6.0 turns flow control and multipart frames off for a peer that omits these fields.
+TEST(PeerCodecTest, EveryFrameAnnouncesEchoesAndMultipart) {
+  wire::PeerEnvelope envelope;
+  ASSERT_TRUE(envelope.ParseFromString(Frame(RandomMessages(1).Header(), Put("v")).value()));
+  EXPECT_TRUE(envelope.echoes());
+  EXPECT_TRUE(envelope.multipart());
 }
 
 TEST(PeerCodecTest, EveryVerbArrivesAsItWasSentInItsPlace) {

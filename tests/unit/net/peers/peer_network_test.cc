@@ -353,7 +353,7 @@ TEST(PeerNetworkTest, WhatCanNotBeSentIsCountedAndNeverWaitedFor) {
 
 TEST(PeerNetworkTest, AnswersThatAPeerDoesNotTakeUseUpTheRoomForMore) {
   Nodes nodes(2);
-  ASSERT_TRUE(nodes.Reaches(2, 1));  // its frames say that it echoes
+  ASSERT_TRUE(nodes.Reaches(2, 1));
   PeerNetwork& network = *nodes[1].peers;
   const std::size_t whole = network.AnswerRoom(2);
   replica::Outbound outbound{.to = 2, .message = replica::ForwardAnswer{}};

@@ -73,38 +73,6 @@ class PeerSocketsTest : public PeerPair, public ::testing::WithParamInterface<bo
     nodes()[2].messages.clear();
     return arrived;
   }
-  /// Acts as node 1 of a release without multipart frames, until its large frame has arrived.
-  bool ArrivesFromOlderRelease() {
-    const PeerHeader header{.cluster = {.genesis = nodes()[1].options.cluster, .name = "alpha"},
-                            .from = 1,
-                            .to = 2,
-                            .incarnation = 101,
-                            .stamp = {1, 1}};
-    const std::string not_multipart("\x60\0", 2);  // The last value of a field counts.
-    const std::string small =
-        testing::PeerFrame(header, {paxos::Fetch{1, 1}}).value() + not_multipart;
-    const std::string large = testing::PeerFrame(header, {Large().message}).value() + not_multipart;
-    zmq::context_t context;
-    zmq::socket_t dealer(context, zmq::socket_type::dealer);
-    dealer.set(zmq::sockopt::linger, 0);
-    dealer.set(zmq::sockopt::sndhwm, 4);
-    dealer.set(zmq::sockopt::immediate, true);
-    if (GetParam()) {
-      SetDialKeys(dealer, {node_keys_.at(1), node_keys_.at(2).public_key});
-    }
-    dealer.connect(Endpoint("127.0.0.1", nodes()[2].options.peer_port));
-    nodes()[2].messages.clear();
-    return nodes().RunUntil([&] {
-      // Small frames continue: a late frame of the real node 1 makes node 2 lower its limit again.
-      if (zmq::message_t frame(small); TrySend(dealer, frame) && !nodes()[2].messages.empty()) {
-        frame = zmq::message_t(large);
-        (void)TrySend(dealer, frame);
-      }
-      return std::ranges::any_of(nodes()[2].messages, [](const replica::Inbound& got) {
-        return std::holds_alternative<paxos::Blocks>(got.message);
-      });
-    });
-  }
   /// Sends the message so often while node 2 takes nothing; returns how often it left.
   std::uint64_t SendToHeldUp(const replica::Outbound& message, std::uint64_t times) {
     const std::uint64_t before = nodes()[1].unsent();
@@ -203,6 +171,8 @@ TEST_P(PeerSocketsTest, FloodsThatPingAndVanishWhileTheNodeIsHeldUpAbortNothing)
   EXPECT_TRUE(Linked());
 }
 
+constexpr std::string_view kReady("\4\x1c\5READY\x0bSocket-Type\0\0\0\6DEALER", 30);
+
 std::string GreetingOf(bool curve) {
   std::string greeting("\xff\0\0\0\0\0\0\0\1\x7f\3\1", 12);
   greeting += curve ? "CURVE" : "NULL";
@@ -213,7 +183,7 @@ std::string GreetingOf(bool curve) {
 TEST_P(PeerSocketsTest, GarbageAtEveryStageOfTheHandshakeAbortsNothing) {
   testing::RandomMessages random(1);
   const std::string greeting = GreetingOf(GetParam());
-  const std::string ready("\4\x1c\5READY\x0bSocket-Type\0\0\0\6DEALER", 30);
+  const std::string ready(kReady);
   const std::vector<std::string> beginnings = {
       "",
       std::string("\1\0", 2),                           // ZMTP 1 without a version,
@@ -263,35 +233,25 @@ TEST_P(PeerSocketsTest, AConnectionThatAnnouncesALargePartIsClosed) {
   EXPECT_TRUE(Arrives(Large()));
 }
 
-TEST_P(PeerSocketsTest, LargePartsAreAcceptedOnlyWhileAPeerRunsAnOlderRelease) {
-  ASSERT_TRUE(ArrivesFromOlderRelease());
-  // The change of the limit closes all connections, also one that has announced nothing.
-  RawConnection idle(nodes()[2].options.peer_port);
-  ASSERT_TRUE(nodes().RunUntil([&] {
-    nodes().Send(1, 2, 1);
-    return idle.Ended();
-  }));
-  RawConnection modest(nodes()[2].options.peer_port);
-  RawConnection greedy(nodes()[2].options.peer_port);
-  greedy.Say(GreetingOf(GetParam()) + HeadOfCommand(2 * kFramePartBytes));
-  ASSERT_TRUE(nodes().RunUntil([&] { return greedy.Ended(); }));
-  EXPECT_FALSE(modest.Ended());
-  EXPECT_TRUE(Arrives(Large()));
-}
+// With keys, an unauthenticated connection ends at its handshake, and so can't send more than a part.
+using KeylessPeersTest = PeerPair;
 
-TEST_P(PeerSocketsTest, StrangersAreBoundedInBytes) {
-  ASSERT_TRUE(ArrivesFromOlderRelease());
-  const std::string megabyte(std::size_t{1} << 20, 'x');
+TEST_F(KeylessPeersTest, StrangersAreBoundedInBytes) {
+  Form(false);
+  ASSERT_TRUE(Linked());
   std::list<RawConnection> strangers;
   for (int i = 0; i < 4; ++i) {
-    // The head of a command of 64 MiB.
-    strangers.emplace_back(nodes()[2].options.peer_port)
-        .Say(GreetingOf(GetParam()) + std::string("\6\0\0\0\0\4\0\0\0", 9));
+    RawConnection& stranger = strangers.emplace_back(nodes()[2].options.peer_port);
+    stranger.Say(GreetingOf(false) + std::string(kReady));
+    // ZeroMQ reads on only after the node has approved the handshake.
+    ASSERT_TRUE(nodes().RunUntil([&] { return stranger.HasReceived("READY"); }));
   }
   RawConnection modest(nodes()[2].options.peer_port);
-  for (int i = 0; i < 40; ++i) {
+  // ZeroMQ holds the parts of a message until its last part arrives, which never happens here.
+  const std::string part = "\3" + OrderedU64(kFramePartBytes) + std::string(kFramePartBytes, 'x');
+  for (int i = 0; i < 320; ++i) {
     for (RawConnection& stranger : strangers) {
-      stranger.Say(megabyte);
+      stranger.Say(part);
     }
   }
   ASSERT_TRUE(

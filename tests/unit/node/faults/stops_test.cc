@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "net/codec/legacy_texts.h"
 #include "tests/unit/base/common/contains.h"
 #include "tests/unit/node/fixture.h"
 
@@ -38,7 +37,7 @@ TEST_F(StopsTest, EachIsShownUntilItsOppositeEndsIt) {
     Kind begin;
     std::uint32_t ms;
     Kind end;
-    const char* shown;  // Released clients and pages match these phrases.
+    const char* shown;
   };
   Start(2);
   for (const Pair& pair :
@@ -58,7 +57,6 @@ TEST_F(StopsTest, EachIsShownUntilItsOppositeEndsIt) {
     EXPECT_TRUE(Contains(Notes(), pair.shown)) << Notes();
     const api::StatusReport report = (*nodes_)[1].Report();
     EXPECT_EQ(report.coded_notes.size(), 1U);
-    EXPECT_EQ(report.coded_notes, net::LegacyCodesOf(report.notes));
     EXPECT_TRUE(Do(pair.end).ok());
     EXPECT_FALSE(Contains(Notes(), pair.shown)) << Notes();
   }

@@ -1,7 +1,6 @@
 // What this page knows of the cluster. Each node tells about itself, over a stream of its own: when
 // one dies, the others go on telling.
 
-import { legacyFaultsOf } from './legacy.js';
 import { Recording } from './recording.js';
 import { eventsOf, request } from './request.js';
 import { captionOf, gridOf, summaryOf } from './rows.js';
@@ -196,7 +195,6 @@ export class Cluster extends EventTarget {
     if (node.undecided?.length > 0 && node.undecided.at(-1).hash === event.node.tip_hash) {
       this.recording.takeUndecided(event.node.accepted, node.undecided);
     }
-    event.node.faults ??= legacyFaultsOf(event.node.notes);
     Object.assign(node, { now: event.node, directory: null, nextRead: 0 });
     node.heard = Date.now();
     node.up = true;

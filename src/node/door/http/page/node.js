@@ -154,8 +154,7 @@ export class NodePanel {
   }
 }
 
-/** A node of an older program does not name the version. */
-function versionOf({ cluster_version: version = 1, all_speak: all = 0 }) {
+function versionOf({ cluster_version: version, all_speak: all }) {
   return all > version ? `${version}; all nodes can run ${all}: cairn upgrade` : String(version);
 }
 

@@ -24,13 +24,12 @@ export class Recording {
         this.add(node, { ...start, verb: 'replay' });
       }
     }
-    for (const event of events.filter(({ number }) => !(number <= lane.number))) {
-      // An older release does not number its events, and leaves out their details.
+    for (const event of events.filter(({ number }) => number > lane.number)) {
       if (event.number !== lane.number + 1 || event.verb === 'more') {
         this.add(node, { verb: 'gap', time: event.time });
       }
-      lane.number = event.number ?? 0;
-      if (event.number && this.isWanted(event)) {
+      lane.number = event.number;
+      if (this.isWanted(event)) {
         this.add(node, event);
       }
     }

@@ -1,4 +1,4 @@
-// M3 and M4: the list of signers and the kept head after a change of voters.
+// M3: the list of signers and the kept head after a change of voters.
 
 #include <gtest/gtest.h>
 
@@ -189,25 +189,6 @@ TEST_F(HeadsOfMembersTest, AnOpenChangeAllowsOnlyUpdates) {
   Decide();
   EXPECT_EQ(node_->machine().members().Find(2)->address.host, "db2");
   EXPECT_FALSE(IsDone());
-}
-
-TEST_F(HeadsOfMembersTest, AnOlderClientWaitsForAMajorityOfTheLastListThatItKnows) {
-  Begin(4, 3);
-  Sign({1, 2, 3});
-  Decide();
-  ASSERT_TRUE(heads().CanConvince(kThirdVersion));
-  (*node_)->heads().Want(kThirdVersion);
-  node_->Pass(20'000);
-  Sign({1, 2});
-  EXPECT_EQ(heads().newest().size, 5U);
-  EXPECT_EQ(heads().newest(kThirdVersion).size, 0U);
-  Sign({3});
-  EXPECT_EQ(heads().newest(kThirdVersion).size, 5U);
-
-  node_->Peer(3).signer_key = chain::PublicHalf(SecretOf(30));
-  Decide();
-  EXPECT_FALSE(heads().CanConvince(kThirdVersion));
-  EXPECT_TRUE(heads().CanConvince(kFourthVersion));
 }
 
 }  // namespace

@@ -27,7 +27,6 @@ TEST_F(SuccessionTest, ANewNodeFollowsTheKeptHeadsFromTheFirstList) {
   stage_.ReplaceAll();
   Succession succession = Started();
   EXPECT_EQ(succession.regrouped_at(), 8U);
-  EXPECT_EQ(succession.ListBeforeRegrouping().last, 2U);
   EXPECT_FALSE(Keeps(succession, {"1b", "4", "5"}));
   for (const std::string& note : stage_.archive().heads) {
     EXPECT_TRUE(succession.MustKeep());

@@ -72,16 +72,6 @@ TEST_F(PrunePlannerTest, BelowTheGateTheCallsNameTheVersion) {
   EXPECT_EQ(node().Tip(), 1U);
 }
 
-TEST_F(PrunePlannerTest, AnOlderLeaderGetsNoSuchCall) {
-  Follow();
-  node().Peer(2).speaks = kSecondVersion;
-  node().Pass(10'000);
-  node()->Manage(1, {.kind = api::ManageCall::Kind::kPrune});
-  node().Pass(20'000);  // The next heartbeat shows that the leader was not restarted.
-  EXPECT_TRUE(node().Said<ForwardRead>().empty());
-  EXPECT_EQ(LastAnswer().code, Code::kUsage);
-}
-
 TEST_F(PrunePlannerTest, AnOrderNeedsOneDigestFromAQuorum) {
   LeadWithAnOrder();
   Order(1);
