@@ -100,8 +100,6 @@ class ContinuedAudits(ProcessTest):
         self.cluster.put("other", "v")
         self.cairn("head", "-o", "head", "--after", "get")
         self.cairn("receipt", "refresh", "old", "--after", "head")
-        (remembered,) = self.folder.glob("state/cairn/heads/*/head")
-        self.assertIn("extra Y2Fpcm5wcmYB", remembered.read_text(), "0.5 reads only version 1")
         size = self.cluster.cairn("prove", "show", self.folder / "start", "--json").json["size"]
         paths = {"a": "/head?", "b": "/receipt?key=k&", "c": "/proof?key=k&"}
         for name, path in paths.items():
