@@ -139,7 +139,7 @@ class StopsWithOneLeader(_StopsCase):
             self.stop("crash", victim, "off")
             before = cluster.settle()[0]["tip"]
             self.stop("crash", victim, when)
-            self.assert_shown(victim, f"dies {when} its next commit")
+            self.assert_shown(victim, f"will crash {when} a sync")
             self.assertIn(f"node {victim}: will crash {when} a sync", cluster.cairn("status").text)
             slot = cluster.put("crash", when)["slot"]
             self.assertEqual(node.wait_exit(), -9)

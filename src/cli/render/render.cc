@@ -253,12 +253,6 @@ std::vector<std::string> NotesOf(const api::StatusReport& report) {
     notes.emplace_back("its disk is full: it takes no new blocks until space is freed");
   }
   notes.insert(notes.end(), report.notes.begin(), report.notes.end());
-  for (const auto& [code, text] : report.coded_notes) {
-    if (code == api::NoteCode::kCrashBefore || code == api::NoteCode::kCrashAfter) {
-      const std::string when = code == api::NoteCode::kCrashBefore ? "before" : "after";
-      std::ranges::replace(notes, text, "will crash " + when + " a sync (crash off cancels that)");
-    }
-  }
   return notes;
 }
 

@@ -179,7 +179,8 @@ void Stops::AddNotes(api::StatusReport* report) const {
   }
   if (crash_ != Crash::kNever) {
     report->AddNote(crash_ == Crash::kBeforeCommit ? NoteCode::kCrashBefore : NoteCode::kCrashAfter,
-                    "dies " + CrashMoment() + " (crash off ends it)");
+                    fmt::format("will crash {} a sync (crash off cancels that)",
+                                crash_ == Crash::kBeforeCommit ? "before" : "after"));
   }
   if (slow_disk()) {
     report->AddNote(

@@ -32,7 +32,7 @@ class Stops {
   /// Begins or ends a stop. Returns a sentence that says what was done; Usage if the call is not a
   /// valid stop.
   Result<std::string> Do(const api::FaultCall& call);
-  /// Adds a note for each active fault. Released clients match the texts (net/codec/legacy_texts.h).
+  /// Adds a note for each active fault.
   void AddNotes(api::StatusReport* report) const;
 
   /// As PeerNetwork::Send, but late where a stop says so.

@@ -47,9 +47,9 @@ TEST_F(StopsTest, EachIsShownUntilItsOppositeEndsIt) {
         {Kind::kHoldDecided, 0, Kind::kRelease, "as decided (release ends it)\n"},
         {Kind::kPause, 0, Kind::kResume, "is paused (resume ends it)\n"},
         {Kind::kCrashBeforeCommit, 0, Kind::kCrashNever,
-         "dies before its next commit (crash off ends it)\n"},
+         "will crash before a sync (crash off cancels that)\n"},
         {Kind::kCrashAfterCommit, 0, Kind::kCrashNever,
-         "dies after its next commit (crash off ends it)\n"},
+         "will crash after a sync (crash off cancels that)\n"},
         {Kind::kSlowDisk, 1, Kind::kSlowDisk, "1 ms longer (slowDisk 0 ends it)\n"},
         {Kind::kFullDisk, 0, Kind::kFreeDisk, "as full (fullDisk off ends it)\n"}}) {
     EXPECT_FALSE(Contains(Notes(), pair.shown));
