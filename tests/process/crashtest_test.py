@@ -369,6 +369,13 @@ class CrashtestServices(CrashtestCase):
             wait_until("all processes have ended", lambda: not self.processes())
             self.assertTrue(ElementTree.parse(self.folder / "out.xml").find(".//error").text)
 
+    def test_a_signal_to_the_supervisor_of_one_service_ends_the_test(self):
+        process = self.start("sleep 600", "--service", "sleep 600",
+                             "--service", "kill $PPID; sleep 600")
+        self.assertEqual(process.wait(PATIENCE), 1)
+        self.assertIn("interrupted", process.stdout.read())
+        self.assertEqual(self.processes(), [])
+
     def test_envtest_reaches_the_cluster_through_the_forwarder(self):
         require("etcdctl")
         self.crashtest(0, "--faults", "after", "--check", "cairn get k", "--", "sh", "-ec", """

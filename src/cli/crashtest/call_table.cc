@@ -24,19 +24,23 @@ struct CallRow {
 
 double SecondsIn(Micros time) { return static_cast<double>(time) / kSecond; }
 
-bool Matters(const CallRecord& call) {
+bool Matters(const CallRecord& call, TableDetail detail) {
+  if (call.kind() == crashtest::NOTE && !call.name().empty() && !call.has_failed() &&
+      detail == TableDetail::kCalls) {
+    return false;
+  }
   if (call.kind() == crashtest::KEEP_ALIVE) {
     return call.has_failed() || call.outcome().empty() || call.took() >= kSlowReply;
   }
   return !call.is_outside_prefix() || call.lease() != 0;
 }
 
-std::vector<CallRow> RowsOf(const CrashRun& run, bool is_complete) {
+std::vector<CallRow> RowsOf(const CrashRun& run, TableDetail detail) {
   std::vector<CallRow> rows;
   for (int i = 0; i < run.calls_size(); ++i) {
     const CallRecord& call = run.calls(i);
     const bool is_point = run.is_reached() && i == static_cast<int>(run.point());
-    if (!is_point && !is_complete && !Matters(call)) {
+    if (!is_point && detail != TableDetail::kAll && !Matters(call, detail)) {
       continue;
     }
     const CallRecord* const last =
@@ -84,8 +88,9 @@ std::string LineOf(const CallRow& row, Micros began, int endpoints, std::size_t 
 
 }  // namespace
 
-std::string CallTable(const CrashRun& run, int endpoints, bool is_complete) {
-  const std::vector<CallRow> rows = RowsOf(run, is_complete);
+std::string CallTable(const CrashRun& run, int endpoints, TableDetail detail) {
+  const bool is_complete = detail == TableDetail::kAll;
+  const std::vector<CallRow> rows = RowsOf(run, detail);
   const auto point =
       static_cast<std::size_t>(std::ranges::find_if(rows, &CallRow::is_point) - rows.begin());
   const std::size_t first = is_complete ? 0 : point - std::min(point, kRowsBeforePoint);

@@ -7,8 +7,13 @@
 
 namespace cairn::cli {
 
-/// Lists the calls under the prefix with their times and outcomes. Equal calls in a row share a line. Unless
-/// `is_complete`, it has only the calls around the point, and only the keep-alives that were late or failed.
-[[nodiscard]] std::string CallTable(const CrashRun& run, int endpoints, bool is_complete);
+enum class TableDetail : std::uint8_t {
+  kCalls,  ///< The calls under the prefix around the point, and the keep-alives that were late or failed.
+  kEvents,  ///< Also the events that watches have received.
+  kAll,     ///< Everything from the start of the command.
+};
+
+/// Lists calls with their times and outcomes. Equal calls in a row share a line.
+[[nodiscard]] std::string CallTable(const CrashRun& run, int endpoints, TableDetail detail);
 
 }  // namespace cairn::cli

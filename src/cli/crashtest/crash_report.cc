@@ -99,8 +99,11 @@ const char* SentenceOf(const CrashPoint& point, const CrashRun& run) {
 
 std::string Details(const RunOptions& options, const CrashPoint& point, const CrashRun& run,
                     const std::string& folder) {
+  const bool hits_watches = (point.fault >= Fault::kWatch && point.fault <= Fault::kOutage) ||
+                            point.fault == Fault::kFreeze;
+  const TableDetail detail = hits_watches ? TableDetail::kEvents : TableDetail::kCalls;
   std::string details =
-      fmt::format("  {}\n{}{}{}", SentenceOf(point, run), CallTable(run, options.endpoints, false),
+      fmt::format("  {}\n{}{}{}", SentenceOf(point, run), CallTable(run, options.endpoints, detail),
                   OutputOfServices(options, folder),
                   OutputText("command", run.exit_code(), folder + kCommandOutput));
   if (!options.check.empty()) {
@@ -213,7 +216,7 @@ PointReport ReportPoint(const RunOptions& options, const CrashPoint& point, cons
                          ? ""
                          : fmt::format("{} {} {} {}", row.name, report.result,
                                        options.services.empty() ? "" : point.name, last_line);
-    std::ofstream(folder + "/calls.log") << CallTable(run, options.endpoints, true);
+    std::ofstream(folder + "/calls.log") << CallTable(run, options.endpoints, TableDetail::kAll);
   }
   report.test_name = fmt::format("{}:{} {}{}", point.occurrence, row.name, point.name,
                                  point.mark == 0 ? "" : fmt::format(" after mark {}", point.mark));

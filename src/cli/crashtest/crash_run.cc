@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "base/system/clock.h"
@@ -19,7 +20,10 @@ constexpr Micros kCheckPause = kSecond / 4;
 class FaultRun {
  public:
   FaultRun(const RunOptions& options, const CrashPoint& point, const std::string& folder)
-      : options_(options), point_(point), driver_(options, folder, is_baseline()) {}
+      : options_(options),
+        point_(point),
+        folder_(folder),
+        driver_(options, folder, is_baseline()) {}
 
   CrashRun Execute(bool is_variant) && {
     run_.set_is_variant(is_variant);
@@ -133,21 +137,32 @@ class FaultRun {
   /// A service may still be recovering, so with services the check is repeated until it passes.
   void RunCheck() {
     const Micros deadline = system::MonotonicNow() + options_.timeout;
-    int code = driver_.RunShell(options_.check, kCheckOutput, deadline);
-    while (code != 0 && !options_.services.empty() && driver_.status().ok() &&
-           system::MonotonicNow() + kCheckPause < deadline) {
-      driver_.Wait(kCheckPause, nullptr);
-      const int repeated = driver_.RunShell(options_.check, kCheckOutput, deadline);
-      code = repeated == kNoExitCode ? code : repeated;
+    for (std::error_code ignored;; driver_.Wait(kCheckPause, nullptr)) {
+      std::filesystem::remove(folder_ + kCheckOutput, ignored);
+      const Micros began = system::MonotonicNow();
+      run_.set_check_exit_code(
+          driver_.RunShell(options_.check, kCheckOutput, began + options_.timeout));
+      if (run_.check_exit_code() == 0 || options_.services.empty() || !driver_.status().ok() ||
+          system::MonotonicNow() >= deadline) {
+        return;
+      }
     }
-    run_.set_check_exit_code(code);
   }
 
   void StopServices() {
     driver_.log.is_open = false;
+    std::error_code ignored;
+    std::vector<std::uintmax_t> sizes(options_.services.size());
+    for (std::size_t i = 0; i < sizes.size(); ++i) {
+      sizes[i] = std::filesystem::file_size(folder_ + ServiceOutput(i), ignored);
+    }
     const Micros began = system::MonotonicNow();
     driver_.application.StopServices();
     driver_.PollUntil([this] { return !driver_.application.has_running_service(); });
+    // The lines of this shutdown would hide those that explain a failure.
+    for (std::size_t i = 0; i < sizes.size(); ++i) {
+      std::filesystem::resize_file(folder_ + ServiceOutput(i), sizes[i], ignored);
+    }
     if (is_baseline() && !options_.services.empty() &&
         system::MonotonicNow() >= began + stop_time()) {
       run_.set_service_problem(
@@ -159,6 +174,7 @@ class FaultRun {
 
   const RunOptions& options_;
   const CrashPoint& point_;
+  const std::string folder_;
   RunDriver driver_;
   CrashRun& run_ = driver_.run;
   crashtest::Interception& plan_ = driver_.cluster.plan;

@@ -103,6 +103,7 @@ class Injection {
           fmt::format("the test revokes lease {:x}, instead of waiting up to {} s for it to expire",
                       lease.id, lease.seconds));
       driver_.Try([&] { return driver_.cluster.Revoke(lease.id); });
+      driver_.Poll();
     }
   }
 
@@ -143,7 +144,8 @@ class Injection {
     if (!run_.is_variant()) {
       Revoke(std::exchange(leases, {}));
     }
-    Note(leases.empty() ? "it runs again" : "it runs again, while its old leases still exist");
+    Note(leases.empty() ? "the application starts again"
+                        : "the application starts again, while its old leases still exist");
     const int restart = run_.calls_size();
     has_services ? application.RestartServices() : driver_.StartCommand();
     if (leases.empty()) {

@@ -206,7 +206,8 @@ int SupervisedCommand::interruption() const { return shared_->interruption; }
 
 std::optional<int> SupervisedCommand::TakeExitCode() const {
   int status = 0;
-  const bool ended = ::waitpid(supervisor_, &status, WNOHANG) > 0;
+  // It fails if the interruption of another command has made this process collect all its children.
+  const bool ended = ::waitpid(supervisor_, &status, WNOHANG) != 0;
   if (const int signal = TakeEnd(); signal != 0) {
     shared_->interruption = signal;
     if (EndWasTyped()) {

@@ -118,6 +118,7 @@ bool Interceptor::Admit(const door::InboundCall& call) {
   crashtest::CallRecord refused;  // See door::etcd::Port::RefuseWithoutLeader.
   refused.set_name(fault->interception);
   refused.set_outcome("no leader, which it requires");
+  refused.set_has_failed(true);
   refused.set_port(static_cast<std::uint32_t>(call.address.port));
   recorder_.Report(&refused);
   Doors::Reply(call.address, api::FaultDone{});
