@@ -134,12 +134,6 @@ Result<std::string> Stops::CrashAt(Crash when, std::uint32_t write) {
       countdown_.expired() ? "its next sync" : fmt::format("it syncs write {}", write));
 }
 
-std::string Stops::CrashMoment() const {
-  return (crash_ == Crash::kBeforeCommit ? "before " : "after ") +
-         (countdown_.expired() ? "its next commit"
-                               : fmt::format("it commits write {}", countdown_.writes()));
-}
-
 Result<std::string> Stops::SlowDisk(std::uint32_t ms) {
   if (ms > kSlowestDisk) {
     return Status::Usage(fmt::format("a disk is slowed by {} ms at most", kSlowestDisk));

@@ -72,7 +72,6 @@ class Stops {
   std::string Hold(HeldKind kind);
   std::string Release();
   Result<std::string> CrashAt(Crash when, std::uint32_t write);
-  [[nodiscard]] std::string CrashMoment() const;
   Result<std::string> SlowDisk(std::uint32_t ms);
   std::string FullDisk(bool full);
   void DieAt(Crash when) const;
