@@ -56,7 +56,7 @@ PURE = ("src/formats/", "src/core/", "src/api/", "src/base/common/", "src/base/t
 # These sources print why the process stops, or format and parse dates without reading a clock.
 ALLOWED_HEADERS = {
     "src/base/common/fatal.cc": ("unistd.h",), "src/base/common/check.cc": ("cstdio",),
-    "src/base/text/text.cc": ("cstdio", "ctime"), "src/base/text/time_input.cc": ("chrono",),
+    "src/base/text/text.cc": ("cstdio", "ctime"), "src/base/text/time_input.cc": ("ctime",),
 }
 IMPURE_HEADERS = re.compile(
     r"(chrono|thread|mutex|shared_mutex|condition_variable|future|semaphore|iostream|fstream|ostream"
@@ -72,7 +72,8 @@ PACKAGES = (
     ("ZeroMQ", re.compile(r"zmq(\.|_addon)"), ("src/net", "src/client"), None),
     ("Protobuf", re.compile(r"google/protobuf/|.*\.pb\.h$"),
      ("src/net", "src/node/door/etcd", "src/node/faults", "src/cli/crashtest"), None),
-    ("libsodium", re.compile(r"sodium\.h"), ("src/base/keys", "src/core/chain", "src/net/wire/curve.cc"), None),
+    ("libsodium", re.compile(r"sodium\.h"), ("src/base/keys", "src/base/common/printable.cc", "src/core/chain",
+                                            "src/net/wire/curve.cc"), None),
     ("OpenSSL", re.compile(r"openssl/"), ("src/core/chain/sha256.cc", "src/base/keys/authority.cc",
                                           "src/net/http/tls.cc", "src/base/text/text.cc", "src/cli/main.cc"), None),
     ("Boost", re.compile(r"boost/"), ("src/net/http/loop.cc", "src/net/http/http1.cc"), None),

@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/common/printable.h"
 #include "config/clients.h"
 #include "config/host.h"
 #include "config/listen.h"
@@ -82,14 +83,11 @@ std::string ClientSection(const Client& client) {
 }  // namespace
 
 std::string TomlString(std::string_view text) {
-  constexpr std::string_view kHexDigits = "0123456789abcdef";
   std::string quoted = "\"";
   for (const char letter : text) {
     const auto byte = static_cast<unsigned char>(letter);
     if (byte < ' ' || byte == 0x7f) {
-      quoted += "\\u00";
-      quoted += kHexDigits[byte >> 4];
-      quoted += kHexDigits[byte & 15];
+      quoted += "\\u00" + HexOf({&letter, 1});
       continue;
     }
     if (letter == '"' || letter == '\\') {

@@ -1,5 +1,7 @@
 #include "base/common/printable.h"
 
+#include <sodium.h>
+
 #include <algorithm>
 
 namespace cairn {
@@ -18,6 +20,13 @@ std::string Printable(std::string_view bytes, std::size_t most) {
     }
   }
   return shown;
+}
+
+std::string HexOf(std::string_view bytes) {
+  std::string digits(2 * bytes.size(), '\0');
+  sodium_bin2hex(digits.data(), digits.size() + 1,
+                 reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size());
+  return digits;
 }
 
 bool HasKeyContent(std::string_view text) {

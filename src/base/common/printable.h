@@ -10,6 +10,9 @@ namespace cairn {
 /// U+0080 to U+009F, too).
 [[nodiscard]] std::string Printable(std::string_view bytes, std::size_t most = 64);
 
+/// Returns two lower-case hexadecimal digits for each byte.
+[[nodiscard]] std::string HexOf(std::string_view bytes);
+
 inline constexpr char kHiddenSecret[] = "(hidden, because it looks like a secret)";
 inline constexpr char kMisplacedSecret[] =
     "this is the content of a key file; give a key by its path";

@@ -1,17 +1,11 @@
 #include "base/common/roster.h"
 
 #include "base/common/coding.h"
+#include "base/common/printable.h"
 
 namespace cairn {
 
-std::string FormatIncarnation(Incarnation incarnation) {
-  static constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text(16, '0');
-  for (std::size_t i = 16; i-- > 0; incarnation >>= 4) {
-    text[i] = kDigits[incarnation & 15];
-  }
-  return text;
-}
+std::string FormatIncarnation(Incarnation incarnation) { return HexOf(OrderedU64(incarnation)); }
 
 std::string EncodeIncarnations(const Incarnations& incarnations) {
   Writer w;

@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "base/common/printable.h"
 #include "base/keys/key.h"
 
 namespace cairn::keys {
@@ -25,11 +26,7 @@ std::string MakeLoginToken(std::string_view name, std::string_view password,
                            const Hash& password_hash) {
   std::string cipher(password);
   ApplyLoginCipher(password_hash, &cipher);
-  std::string hex(2 * cipher.size() + 1, '\0');
-  sodium_bin2hex(hex.data(), hex.size(), reinterpret_cast<const unsigned char*>(cipher.data()),
-                 cipher.size());
-  hex.pop_back();
-  return std::string(name) + "." + hex;
+  return std::string(name) + "." + HexOf(cipher);
 }
 
 std::optional<std::string> PasswordInLoginToken(

@@ -1,5 +1,6 @@
 #include "base/text/json.h"
 
+#include "base/common/printable.h"
 #include "base/text/text.h"
 
 namespace cairn::text {
@@ -31,7 +32,7 @@ std::string Dump(const Json& json) {
     const auto byte = static_cast<unsigned char>(c);
     if (byte < 0xA0 && escaped.ends_with('\xc2')) {
       escaped.pop_back();
-      escaped.append(byte < 0x90 ? "\\u008" : "\\u009").push_back("0123456789abcdef"[byte & 15]);
+      escaped += "\\u00" + HexOf({&c, 1});
     } else {
       escaped.push_back(c);
     }

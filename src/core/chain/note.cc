@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/common/coding.h"
+#include "base/common/printable.h"
 #include "base/text/mistake.h"
 #include "base/text/text.h"
 #include "core/chain/sha256.h"
@@ -31,16 +32,6 @@ std::optional<NoteSignature> ParseSignature(std::string_view line) {
   return payload
              ? std::optional(NoteSignature{std::string(line.substr(0, space)), std::move(*payload)})
              : std::nullopt;
-}
-
-std::string HexOf(std::string_view bytes) {
-  static constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string digits;
-  for (const char byte : bytes) {
-    digits += kDigits[static_cast<std::uint8_t>(byte) >> 4];
-    digits += kDigits[static_cast<std::uint8_t>(byte) & 15];
-  }
-  return digits;
 }
 
 }  // namespace

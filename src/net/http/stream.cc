@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
 #include <ctime>
 #include <exception>
 #include <utility>
@@ -14,19 +13,13 @@ namespace {
 constexpr std::size_t kRoomBytes = 64 * 1024;
 constexpr char kBodyTooLarge[] = "a value has 1,552 KiB at most; nothing was read or changed";
 
-/// RFC 9110, section 5.6.7. The names do not depend on the locale.
+/// RFC 9110, section 5.6.7. The names are English, because cairn never sets LC_TIME.
 std::string DateNow() {
-  constexpr std::array kDays = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
-  constexpr std::array kMonths = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
-                                  "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
   const std::time_t now = std::time(nullptr);
   std::tm utc{};
   ::gmtime_r(&now, &utc);
   std::array<char, 80> text{};
-  (void)std::snprintf(text.data(), text.size(), "%s, %02d %s %d %02d:%02d:%02d GMT",
-                      kDays.at(utc.tm_wday), utc.tm_mday, kMonths.at(utc.tm_mon),
-                      utc.tm_year + 1900, utc.tm_hour, utc.tm_min, utc.tm_sec);
-  return text.data();
+  return {text.data(), std::strftime(text.data(), text.size(), "%a, %d %b %Y %H:%M:%S GMT", &utc)};
 }
 
 }  // namespace
