@@ -175,23 +175,23 @@ class TlsFiles(ProcessTest):
         self.assert_rejected([
             ("node.key: the key has a passphrase", {"node.key": self.openssl("pkey", *locked)}),
             ("node.key: the key has a passphrase", {"node.key": self.openssl("ec", *locked)}),
-            ("node.key: .* is DER, not PEM",
+            ("node.key: .* DER, convert",
              {"node.key": self.openssl("pkey", "-in", "first.key", "-outform", "DER")}),
-            ("node.pem: .* is DER, not PEM", {"node.pem": der}),
-            ("trusted.pem: .* is DER, not PEM", {"trusted.pem": der}),
-            *((f"{name}: .* is empty", {name: b""}) for name in self.good),
-            ("node.pem: .* a private key, which belongs in http_key",
-             {"node.pem": key, "node.key": pem}),
-            ("node.key: .* a certificate, which belongs in http_cert", {"node.key": pem}),
-            ('node.pem: .*"CERTIFICATE REQUEST"', {"node.pem": self.read("request")}),
-            ("trusted.pem: .* lines end in CR", {"trusted.pem": root.replace(b"\n", b"\r")}),
+            ("node.pem: .* DER, convert", {"node.pem": der}),
+            *((f"{name}: it has no .* in PEM", {name: b""}) for name in self.good),
+            ("node.pem: it has no certificate in PEM", {"node.pem": key, "node.key": pem}),
+            ("node.key: it has no valid private key in PEM", {"node.key": pem}),
+            ("node.pem: it has no certificate in PEM", {"node.pem": self.read("request")}),
+            ("trusted.pem: .* CR without LF", {"trusted.pem": root.replace(b"\n", b"\r")}),
             ("node.pem: .* UTF-16", {"node.pem": pem.decode().encode("utf-16")}),
             ("node.pem: it is larger than 1.0 MiB", {"node.pem": pem + b"\n" * 2**20}),
-            ("node.pem: the certificate at line 1 is damaged", {"node.pem": pem[:300]}),
-            ("node.key: the key at line 1 is damaged", {"node.key": key[:100]}),
+            ("node.pem: a certificate in it is damaged", {"node.pem": pem[:300]}),
+            ("node.key: it has no valid private key", {"node.key": key[:100]}),
             ("must begin with the node's own certificate", {"node.pem": root + pem}),
-            (f"trusted.pem: the certificate at line {len(root.splitlines()) + 1} is not read",
-             {"trusted.pem": root + b"> " + root}),
+            *(("trusted.pem: a certificate in it is not read", {"trusted.pem": bundle})
+              for bundle in (root + b"> " + root, b"> " + root + root, root + root[1:],
+                             root + root.replace(b"CERTIFICATE", b"PKCS7"))),
+            ("trusted.pem: a certificate in it is damaged", {"trusted.pem": root + root[:300]}),
         ])
 
     def test_the_layout_of_a_bundle_hides_no_authority(self):
@@ -242,7 +242,7 @@ class TlsFiles(ProcessTest):
         self.put({"node.key": b""})
         with socket.create_server(("127.0.0.1", self.cluster.etcd_port(1))):
             self.cluster.form()
-            self.await_warning("its TLS ports are down: .*node.key: .* is empty")
+            self.await_warning("its TLS ports are down: .*node.key: it has no valid private key")
             self.await_warning("no etcd API for now: .*etcd_port")
         self.put(self.good)
         wait_until("both ports serve", lambda: self.served() == {"first"})

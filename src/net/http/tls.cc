@@ -120,31 +120,30 @@ std::string SubjectOf(const std::shared_ptr<X509>& certificate) {
   return text::Quote(name.data());
 }
 
-/// Returns null if the block is damaged or needs a passphrase. It never asks the terminal for one.
-template <typename T>
-std::shared_ptr<T> Decode(const keys::PemBlock& block,
-                          T* (*read)(BIO*, T**, pem_password_cb*, void*), void (*destroy)(T*)) {
-  const std::shared_ptr<BIO> source(::BIO_new_mem_buf(block.text.data(), SizeOf(block.text.size())),
-                                    ::BIO_free);
+std::shared_ptr<BIO> SourceOf(const std::string& pem) {
+  std::shared_ptr<BIO> source(::BIO_new_mem_buf(pem.data(), SizeOf(pem.size())), ::BIO_free);
   CAIRN_CHECK(source != nullptr, "there is memory for a certificate");
-  const auto no_passphrase = [](char*, int, int, void*) { return 0; };
-  return {read(source.get(), nullptr, no_passphrase, nullptr), destroy};
+  return source;
 }
+
+/// Keeps OpenSSL from asking at the terminal.
+int NoPassphrase(char* /*buffer*/, int /*size*/, int /*writes*/, void* /*user*/) { return -1; }
 
 /// Returns the distinct certificates of a file, at least one.
 Result<X509List> ReadCertificates(const std::string& path, std::string* skipped) {
-  const Result<keys::PemFile> file = keys::ReadPem(path);
-  if (!file.ok()) {
-    return Unusable(path, file.status().message());
+  const Result<std::string> pem = keys::ReadPem(path);
+  if (!pem.ok()) {
+    return Unusable(path, pem.status().message());
   }
+  const std::shared_ptr<BIO> source = SourceOf(pem.value());
   X509List certificates;
   std::set<std::string> known;
-  for (const keys::PemBlock& block : file->certificates) {
-    const auto next = Decode(block, ::PEM_read_bio_X509_AUX, ::X509_free);
-    if (next == nullptr) {
-      return Unusable(path,
-                      "the certificate at line " + std::to_string(block.line) + " is damaged");
-    }
+  // OpenSSL skips what it does not recognize, so each BEGIN and END marker must belong to a result.
+  constexpr char kMarker[] = "CERTIFICATE--";
+  std::size_t marker = pem->find(kMarker);
+  while (X509* const read = ::PEM_read_bio_X509_AUX(source.get(), nullptr, NoPassphrase, nullptr)) {
+    const std::shared_ptr<X509> next(read, ::X509_free);
+    marker = pem->find(kMarker, pem->find(kMarker, marker + 1) + 1);
     if (known.insert(FingerprintOf(next.get())).second) {
       certificates.push_back(next);
     }
@@ -153,15 +152,16 @@ Result<X509List> ReadCertificates(const std::string& path, std::string* skipped)
                       "it has more than " + std::to_string(kMostAuthorities) + " certificates");
     }
   }
-  if (certificates.empty()) {
-    return Unusable(
-        path, "it has no certificate in PEM: " +
-                  (file->private_keys.empty() ? file->description
-                                              : "it has a private key, which belongs in http_key"));
+  if (ERR_GET_REASON(::ERR_peek_last_error()) != PEM_R_NO_START_LINE) {
+    return Unusable(path, "a certificate in it is damaged: " + LastReason());
   }
-  if (file->skipped_line != 0) {
-    *skipped = path + ": the certificate at line " + std::to_string(file->skipped_line) +
-               " is not read; it must begin with the line -----BEGIN CERTIFICATE-----";
+  ::ERR_clear_error();
+  if (certificates.empty()) {
+    return Unusable(path, "it has no certificate in PEM");
+  }
+  if (marker != std::string::npos || pem->find("PKCS7--") != std::string::npos) {
+    *skipped = path + ": a certificate in it is not read; each must begin with the line " +
+               "-----BEGIN CERTIFICATE-----";
   }
   return certificates;
 }
@@ -304,23 +304,17 @@ std::string FlawOf(const X509_STORE_CTX* step) {
 }
 
 Status UseKeyIn(const std::string& path, const TlsContext& context) {
-  const Result<keys::PemFile> file = keys::ReadPem(path);
-  if (!file.ok()) {
-    return Unusable(path, file.status().message());
+  const Result<std::string> pem = keys::ReadPem(path);
+  if (!pem.ok()) {
+    return Unusable(path, pem.status().message());
   }
-  if (file->private_keys.empty()) {
-    return Unusable(path, "it has no private key in PEM: " +
-                              (file->certificates.empty()
-                                   ? file->description
-                                   : "it has a certificate, which belongs in http_cert"));
-  }
-  const keys::PemBlock& block = file->private_keys.front();
-  const auto key = Decode(block, ::PEM_read_bio_PrivateKey, ::EVP_PKEY_free);
+  const std::shared_ptr<EVP_PKEY> key(
+      ::PEM_read_bio_PrivateKey(SourceOf(pem.value()).get(), nullptr, NoPassphrase, nullptr),
+      ::EVP_PKEY_free);
   if (key == nullptr) {
-    return Unusable(path, block.text.find("ENCRYPTED") != std::string::npos
+    return Unusable(path, pem->find("ENCRYPTED") != std::string::npos
                               ? "the key has a passphrase; remove it with `openssl pkey`"
-                              : "the key at line " + std::to_string(block.line) +
-                                    " is damaged, or is no key for TLS");
+                              : "it has no valid private key in PEM");
   }
   const auto at = std::ranges::find_if(context.shown, [&](const auto& each) {
     return ::X509_check_private_key(each.get(), key.get()) == 1;
