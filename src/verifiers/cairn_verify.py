@@ -16,7 +16,6 @@ and audit.h.
 import argparse
 import base64
 import binascii
-import codecs
 import contextlib
 import datetime
 import functools
@@ -42,7 +41,7 @@ except ImportError as missing:
     sys.exit(f"cairn_verify.py: {missing}; install python3-cryptography, or use pip")
 
 MAX_PROOF_BYTES = 8 << 20
-MAX_FILE_BYTES = 2 * MAX_PROOF_BYTES  # UTF-16 takes two bytes for one.
+MAX_FILE_BYTES = 2 * MAX_PROOF_BYTES  # With indentation and CR LF.
 MAX_AUDIT_BYTES = 256 << 20  # Of a file with several parts.
 MAX_LINES = 1 << 16
 MAX_LEGS = 20_000
@@ -272,9 +271,9 @@ def _number(text: str) -> int:
     return int(text)
 
 
-def _decode(data: bytes, encoding: str = "utf-8") -> str:
+def _decode(data: bytes) -> str:
     try:
-        return data.decode(encoding)
+        return data.decode()
     except UnicodeDecodeError:
         raise ProofError("this is not a proof file: it is not text") from None
 
@@ -794,20 +793,19 @@ def _under_head(proven: Proven, known: Proven) -> Proven:
 
 def _text(data: bytes, most: int) -> str:
     _need(len(data) <= most, "the file is larger than any proof")
-    if data.startswith(codecs.BOM_UTF16_BE) or data[:1] == b"\0":
-        return _decode(data, "utf-16-be")
-    is_wide = data.startswith(codecs.BOM_UTF16_LE) or data[1:2] == b"\0"
-    return _decode(data, "utf-16-le" if is_wide else "utf-8")
+    _need(b"\0" not in data, "the file is not UTF-8 text; convert UTF-16 with"
+          " `iconv -f UTF-16 -t UTF-8`, and unpack a compressed file")
+    return _decode(data)
 
 
 def split_parts(data: bytes) -> list[bytes]:
     """Returns the proofs in a file. A file that was made with --after may have several."""
-    is_single = data.replace(b"\0", b"").count(FIRST_LINE.encode()) < 2
+    is_single = data.count(FIRST_LINE.encode()) < 2
     _need(len(data) <= (MAX_FILE_BYTES if is_single else MAX_AUDIT_BYTES),
           "the file is larger than any proof")
     if is_single:
         return [data]
-    start = f"(?<=[\r\n])(?=\ufeff?[ \t]*{re.escape(FIRST_LINE)}[ \t]*[\r\n])"
+    start = f"(?<=\n)(?=\ufeff?[ \t]*{re.escape(FIRST_LINE)}[ \t]*[\r\n])"
     text = _text(data, MAX_AUDIT_BYTES).lstrip("\ufeff \t\r\n")
     # No proof is as short as 512 bytes, so this limit only bounds the parts of a damaged file.
     return [part.encode() for part in re.split(start, text, maxsplit=len(text) // 512 + 1)]
@@ -816,8 +814,7 @@ def split_parts(data: bytes) -> list[bytes]:
 def _bare_text(data: bytes) -> str:
     """Removes what mail programs and editors add around lines, where a proof has nothing."""
     text = _text(data, MAX_FILE_BYTES)
-    end = "\n" if "\n" in text else "\r"
-    lines = text.removeprefix("\ufeff").strip(" \t\r\n").split(end, MAX_LINES)
+    lines = text.removeprefix("\ufeff").strip(" \t\r\n").split("\n", MAX_LINES)
     text = "\n".join(line.removeprefix("\ufeff").strip(" \t\r") for line in lines) + "\n"
     _need(len(lines) <= MAX_LINES and len(text.encode()) <= MAX_PROOF_BYTES,
           "the file is larger than any proof")
@@ -1360,8 +1357,7 @@ def _read(path: str, most: int) -> bytes:
         with open(path, "rb") as file:
             data = file.read(min(most, MAX_FILE_BYTES) + 1)
             # Only a file with several parts may be larger.
-            has_more = most >= len(data) > MAX_FILE_BYTES and data.replace(b"\0", b"").count(
-                FIRST_LINE.encode()) > 1
+            has_more = most >= len(data) > MAX_FILE_BYTES and data.count(FIRST_LINE.encode()) > 1
             return data + (file.read(most + 1 - len(data)) if has_more else b"")
     except OSError as error:
         raise UsageError(f"can't read {quote(os.fsencode(path))}: {error.strerror}") from None

@@ -10,7 +10,7 @@
 /* global globalThis */
 
 const MAX_PROOF_BYTES = 8 << 20;
-/** UTF-16 takes two bytes for one. */
+/** With indentation and CR LF. */
 export const MAX_FILE_BYTES = 2 * MAX_PROOF_BYTES;
 /** Of a file with several parts. */
 export const MAX_AUDIT_BYTES = 256 << 20;
@@ -122,9 +122,9 @@ function number(text) {
   return BigInt(text);
 }
 
-function decode(bytes, encoding = 'utf-8') {
+function decode(bytes) {
   try {
-    return new TextDecoder(encoding, { fatal: true, ignoreBOM: true }).decode(bytes);
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {
     throw new ProofError('this is not a proof file: it is not text');
   }
@@ -660,9 +660,8 @@ function trim(text) {
 function textOf(file, most) {
   need(!((file?.byteLength ?? file?.length) > most), 'the file is larger than any proof');
   const bytes = bytesOf(file);
-  const mark = hex(bytes.subarray(0, 2));
-  const isLittle = mark === 'fffe' || bytes[1] === 0;
-  return decode(bytes, mark === 'feff' || bytes[0] === 0 ? 'utf-16be' : isLittle ? 'utf-16le' : 'utf-8');
+  need(!bytes.includes(0), 'the file is not UTF-8 text; convert UTF-16 with `iconv -f UTF-16 -t UTF-8`, and unpack a compressed file');
+  return decode(bytes);
 }
 
 /** Returns the proofs in a file. A file that was made with --after may have several. */
@@ -670,14 +669,14 @@ export function splitParts(file) {
   const text = textOf(file, MAX_AUDIT_BYTES).trimStart();
   // No proof is as short as 512 bytes, so the limit only bounds the parts of a damaged file.
   const most = (text.length >> 9) + 2;
-  const parts = text.split(/(?<=[\r\n])(?=\ufeff?[ \t]*c2sp\.org\/tlog-proof@v1[ \t]*[\r\n])/, most + 1);
+  const parts = text.split(/(?<=\n)(?=\ufeff?[ \t]*c2sp\.org\/tlog-proof@v1[ \t]*[\r\n])/, most + 1);
   need(parts.length <= most, 'this is not a proof file, or it is cut off');
   return parts.length > 1 ? parts : [file];
 }
 
 /** Removes what mail programs and editors add around lines, where a proof has nothing. */
 function bareText(text) {
-  const lines = trim(text).split(text.includes('\n') ? '\n' : '\r', MAX_LINES + 1);
+  const lines = trim(text).split('\n', MAX_LINES + 1);
   const bare = `${lines.map(trim).join('\n')}\n`;
   need(lines.length <= MAX_LINES && utf8(bare).length <= MAX_PROOF_BYTES, 'the file is larger than any proof');
   return bare;

@@ -16,7 +16,7 @@ from harness.case import ProcessTest  # noqa: E402
 from chain import PUT, TXN, Chain, record, text, u8, u32  # noqa: E402
 from harness.cluster import clean_environment, run_cairn  # noqa: E402
 from harness.samples import SAMPLES, extract, fields_of  # noqa: E402
-from harness.verifiers import ROOT, judge, python_results  # noqa: E402
+from harness.verifiers import ROOT, judge, python_results, results_of_all  # noqa: E402
 
 
 def share_refused(flips):
@@ -57,11 +57,20 @@ class ProofFiles(ProcessTest):
     def test_files_from_mail_and_editors_hold(self):
         chain = Chain()
         file = chain.early()
-        forms = [file.encode(name) for name in ("utf-8-sig", "utf-16", "utf-16-le", "utf-16-be")]
-        forms += [file.replace("\n", end).encode() for end in ("\r", " \t\n  ")]
+        forms = [file.encode("utf-8-sig")]
+        forms += [file.replace("\n", end).encode() for end in ("\r\n", " \t\n  ")]
         forms += [file.rstrip().encode(), f"\n\n{file}\n\n".encode()]
         for verdict in judge(forms, chain.origin):
             self.assertTrue(verdict["ok"], verdict)
+
+    def test_each_verifier_refuses_utf_16_with_the_command_that_converts_it(self):
+        chain = Chain()
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for encoding in ("utf-16", "utf-16-be"):
+            (folder / "proof").write_text(chain.early(), encoding)
+            for code, output in results_of_all(["proof"], chain.origin, folder):
+                self.assertEqual((code, "iconv -f UTF-16 -t UTF-8" in output), (6, True), output)
+        self.assertFalse(judge([chain.early().replace("\n", "\r").encode()], chain.origin)[0]["ok"])
 
     def test_cut_and_oversized_files_are_refused(self):
         chain = Chain()
