@@ -28,7 +28,6 @@
 #include "cli/admin/restore.h"
 #include "cli/commands.h"
 #include "cli/dev/dev_commands.h"
-#include "cli/file_kind.h"
 #include "cli/help/help.h"
 #include "cli/inspect_command.h"
 #include "cli/invocation.h"
@@ -259,9 +258,6 @@ int main(int argc, char** argv) {
   }
   try {
     app.parse(std::vector<std::string>(words.rbegin(), words.rend()));
-    if (exit_code != 0) {
-      cairn::cli::ExplainWrongFiles(app, std::cerr);
-    }
   } catch (const CLI::ParseError& error) {
     exit_code = cairn::cli::SayParseError(app, error, typed, cairn::cli::RealStreams());
   }

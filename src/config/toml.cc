@@ -93,13 +93,9 @@ Result<toml::table> ParseToml(const std::string& bytes, const std::string& path)
     const std::string_view line = LineOf(text, where.line);
     const std::size_t at = in_ascii ? std::min<std::size_t>(where.column - 1, line.size())
                                     : OffsetOfColumn(line, where.column);
-    std::string why = text::Lookalike(line.substr(at));
-    if (why.empty()) {
-      why = text::Printable(error.description());
-      const bool replaced =
-          why.find('?') != std::string::npos && text.find('?') == std::string::npos;
-      why += replaced ? " (? stands for a non-ASCII character)" : "";
-    }
+    std::string why = text::Printable(error.description());
+    const bool replaced = why.find('?') != std::string::npos && text.find('?') == std::string::npos;
+    why += replaced ? " (? stands for a non-ASCII character)" : "";
     return Status::Usage(path + ":" + std::to_string(where.line) + ": invalid TOML: " + why +
                          "; correct the line (`cairn init` writes an example)" + Shown(line, at));
   }

@@ -4,12 +4,11 @@
 #include "api/json/transaction_json.h"
 #include "api/trace.h"
 #include "base/common/printable.h"
+#include "base/keys/authority.h"
 #include "base/keys/key_file.h"
-#include "base/keys/pem.h"
 #include "base/text/duration.h"
 #include "base/text/json_input.h"
 #include "base/text/lines.h"
-#include "base/text/packed.h"
 #include "base/text/text.h"
 #include "base/text/time_input.h"
 #include "cli/data/export_reader.h"
@@ -20,6 +19,7 @@
 #include "config/host.h"
 #include "core/chain/recovery.h"
 #include "net/grpc/framing.h"
+#include "net/http/tls.h"
 #include "node/door/etcd/peer_url.h"
 #include "tests/fuzz/memory_file.h"
 #include "tests/unit/cli/offline/export_sample.h"
@@ -37,16 +37,21 @@ void ReadCommandLine(const text::Line& line, cli::ExportReader* exports) {
   (void)cli::ParseOperation(line);
   if (Result<text::Json> parsed = text::ParseJson(line.text, &wrong_at); parsed.ok()) {
     text::Json document = std::move(parsed).value();
-    if (cli::ExportReader::IsKeyMap(document)) {
-      (void)exports->ListKeyMap(&document);
+    CAIRN_CHECK(document == text::Json::parse(line.text), "our builder agrees with the library's");
+    if (cli::ExportReader::IsKeyMap(document) && !exports->ListKeyMap(&document).ok()) {
+      return;
     }
-    if (exports->Unwrap(&document).ok() && document.is_array()) {
-      for (text::Json& element : document) {
-        (void)exports->Translate(&element);
-      }
+    if (!exports->Unwrap(&document).ok()) {
+      return;
     }
-    (void)exports->Translate(&document);
-    (void)json::ReadTransaction(document);
+    for (text::Json element : document.is_array() ? document : text::Json::array({document})) {
+      const auto kind = exports->Translate(&element);
+      const auto read = json::ReadTransaction({{"then", text::Json::array({element})}});
+      CAIRN_CHECK(!kind.ok() || kind.value() != cli::ExportReader::Kind::kKey || !read.ok() ||
+                      std::holds_alternative<api::TxnPut>(read->then.at(0)),
+                  "an entry becomes a put");
+      (void)json::ReadTransaction(element);
+    }
   }
 }
 
@@ -64,8 +69,11 @@ std::vector<std::string> ClusterFileSamples(std::uint64_t seed) {
 }
 
 void KeyFiles(std::string_view bytes) {
-  (void)keys::LoadKeyFile(FileWith(bytes));
-  (void)keys::SplitPem(bytes);
+  const std::string& path = FileWith(bytes);
+  (void)keys::LoadKeyFile(path);
+  if (bytes.find("-----") != std::string_view::npos) {  // A TLS context is slow to create.
+    (void)net::http::LoadTlsIdentity({path, path, path});
+  }
 }
 
 std::vector<std::string> KeyFileSamples(std::uint64_t seed) {
@@ -76,7 +84,8 @@ std::vector<std::string> KeyFileSamples(std::uint64_t seed) {
                           file.signing_public.Text() + "\nsigning-secret " +
                           text::Base64(ViewOf(file.signing_seed.bytes)) + "\n";
   CAIRN_CHECK(keys::LoadKeyFile(FileWith(key)).ok(), "the sample is a valid key file");
-  return {key,
+  const keys::CertifiedKey pem = keys::Authority::Found("fuzz", {0, 1 << 30});
+  return {key, pem.certificate + pem.key,
           "-----BEGIN CERTIFICATE-----\r\nMIIB\r\n-----END CERTIFICATE-----\n# comment\n"
           "  -----BEGIN PRIVATE KEY-----\nMC4C\n-----END PRIVATE KEY-----\n"};
 }
@@ -86,7 +95,7 @@ void Commands(std::string_view bytes) {
   (void)text::BareText(bytes);
   const std::size_t chunk = 1 + bytes.size() % 97;
   text::LineReader reader;
-  cli::ExportReader exports;
+  cli::ExportReader exports(static_cast<cli::ValueForm>(bytes.size() % 4));
   while (!reader.ended()) {
     reader.Add(bytes.substr(0, chunk));
     bytes.remove_prefix(std::min(chunk, bytes.size()));
@@ -106,8 +115,12 @@ std::vector<std::string> CommandSamples(std::uint64_t seed) {
           "--limit 3\n",
       R"({"compare":[{"key":"b","version":3,"is":">"}],"then":[{"put":"a","value":"2"},{"txn":{"else":[{"del":"b","to":"c"}]}}]})",
       R"([{"key":"a/"},{"key":"a/b","flags":0,"value":"Z3JlZW4="},{"key":"c","value":"Rome"}])",
+      R"({"header":{"revision":5},"kvs":[{"key":"YQ==","mod_revision":2,"value":"Yg==","lease":7}],"more":false})",
+      R"({"key":"YQ==","create_revision":2,"mod_revision":"2","version":1})"
+      "\n"
+      R"({"key":"a","namespace":"n","partition":"p","value":"Yg=="})",
       R"({"app/city":"New York","app/port":8080})",
-      "\xff\xfeg\0e\0t\0 \0\x3d\xd8\0\xde\n\0"s,
+      "\xef\xbb\xbfget a\r\n# b\rget\0c\n"s,
       offline::testing::kSampleExport};
 }
 
@@ -115,7 +128,6 @@ void Arguments(std::string_view bytes) {
   const std::string word(bytes);
   (void)text::ParseDuration(word);
   (void)text::ParseTime(word);
-  (void)text::AdviceIfPacked(word);
   (void)MayBeSecret(word);
   (void)terminal::ParseNumber(word, 1000);
   (void)ParseHash(word);

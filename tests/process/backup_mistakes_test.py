@@ -1,14 +1,10 @@
 """Backups, restores and imports with overlapping files, redirections, shares and packed files."""
 
-import bz2
 import errno
-import io
 import lzma
 import pathlib
 import shutil
 import subprocess
-import tarfile
-import zipfile
 
 from harness import refusals
 from harness.case import ProcessTest
@@ -16,19 +12,6 @@ from harness.cluster import PATIENCE, PROGRAM, clean_environment
 
 SAMPLES = pathlib.Path(__file__).parent / "backups"
 EXPORT = b'{"cairn":1,"revision":1}\n{"end":0}\n'
-
-
-def packed_forms(content):
-    """Maps each command that unpacks a file to such a file."""
-    zipped, tarred = io.BytesIO(), io.BytesIO()
-    with zipfile.ZipFile(zipped, "w") as archive:
-        archive.writestr("file", content)
-    with tarfile.open(fileobj=tarred, mode="w") as archive:
-        member = tarfile.TarInfo("file")
-        member.size = len(content)
-        archive.addfile(member, io.BytesIO(content))
-    return {"unzip -p": zipped.getvalue(), "tar -xOf": tarred.getvalue(),
-            "xz -dc": lzma.compress(content), "bzip2 -dc": bz2.compress(content)}
 
 
 class BackupMistakes(ProcessTest):
@@ -125,10 +108,7 @@ class BackupMistakes(ProcessTest):
                 self.assertEqual(cluster.get("color"), b"green")
                 cluster.kill()
 
-    def test_a_packed_file_is_named_with_the_command_that_unpacks_it(self):
-        for command, packed in packed_forms(EXPORT).items():
-            for code, words in ((2, ("import", "-", "--out", self.out)), (2, ("batch",)),
-                                (6, ("backup", "verify", "-"))):
-                with self.subTest(command=command, words=words):
-                    self.assertIn(f"unpack it with `{command}`",
-                                  self.expect(code, *words, stdin=packed).err)
+    def test_a_compressed_file_is_refused_with_the_advice_to_unpack_it(self):
+        for code, words in ((2, ("import", "-", "--out", self.out)), (2, ("batch",)),
+                            (6, ("backup", "verify", "-"))):
+            self.assertIn("unpack", self.expect(code, *words, stdin=lzma.compress(EXPORT)).err)

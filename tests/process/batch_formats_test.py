@@ -1,4 +1,4 @@
-"""`cairn batch` reads the JSON of etcdctl, Consul and `cairn get`."""
+"""`cairn batch` reads the JSON of etcdctl, Consul and `cairn get`, and never guesses."""
 
 import json
 
@@ -12,6 +12,11 @@ KVS = [{"key": b64(key), **REVISIONS, **({"value": b64(value)} if value else {})
 ETCD = {"header": {"revision": 5}, "kvs": KVS, "count": 3}
 PAIRS = [{"key": key, "value": b64(value)} for key, value in KEYS.items()]
 CONSUL = [{"key": key, "flags": 0, "value": b64(value)} for key, value in KEYS.items()]
+AMBIGUOUS = {"keys": {}, "code": 2, "message": "--values"}
+
+
+def reverse(entry):
+    return dict(reversed(entry.items()))
 
 
 def lines(objects, **options):
@@ -32,46 +37,65 @@ class BatchFormats(ProcessTest):
         self.assertEqual((done.code, message in done.err), (code, True), done)
         return stored
 
-    def test_each_unambiguous_form_gives_the_same_keys(self):
-        for objects in (KVS, [ETCD], [KVS], CONSUL, [CONSUL]):
-            for indent in (None, "\t"):
-                self.check(lines(objects, indent=indent), KEYS, message="decoded from base64")
-        self.check(lines([ETCD], sort_keys=True), KEYS)
+    def test_a_form_with_a_field_of_its_own_loads_with_its_fields_in_any_order(self):
+        scoped = [pair | {"namespace": "team", "partition": "eu"} for pair in PAIRS]
+        for objects in ([ETCD], [reverse(ETCD | {"kvs": list(map(reverse, KVS))})], CONSUL,
+                        [CONSUL], [list(map(reverse, CONSUL))], [scoped]):
+            for options in ({}, {"indent": "\t", "sort_keys": True}):
+                self.check(lines(objects, **options), KEYS)
         self.check(self.cluster.cairn("get", "app/", "--prefix", "--json").text, KEYS)
         self.check("".join(self.cluster.cairn("get", key, "--json").text for key in KEYS), KEYS)
-        self.check(lines([{"header": {}}, []]), {})
+        self.check(lines([{"header": {"revision": 1}}, []]), {})
         self.check(lines([[{"key": '"]}\\', "flags": 7, "value": ""}]], indent=1),
                    {'"]}\\': ""}, message="flags")
+        self.check(lines([scoped[0], scoped[0] | {"namespace": "other", "value": ""}]),
+                   {"app/city": "New York"}, 2, "more than one namespace")
 
-    def test_a_list_that_may_be_text_or_base64_needs_the_option(self):
+    def test_entries_whose_values_are_all_base64_are_refused_without_the_option(self):
+        for values in (["ZGV2", "NDQz"], ["3q2+78r+8A3erb7v", "gIGCg4SFhoeI"], ["Rome", "true"],
+                       [b64("New York"), b64("green")]):
+            keys = {f"k{i}": value for i, value in enumerate(values)}
+            pairs = [{"key": key, "value": value} for key, value in keys.items()]
+            for objects in (pairs, [pairs], [keys]):
+                with self.subTest(objects):
+                    self.check(lines(objects), **AMBIGUOUS)
+        self.check(lines([{"key": b64("app/city"), "value": b64("New York")}]), **AMBIGUOUS)
+
+    def test_the_option_names_the_form(self):
         encoded = {pair["key"]: pair["value"] for pair in PAIRS}
-        for document in (PAIRS, encoded):
-            self.check(lines([document]), {}, 2, "--values base64")
-            self.check(lines([document]), KEYS, values="base64")
-            self.check(lines([document]), encoded, values="text")
-        self.check(lines([CONSUL]), encoded, values="text")
-        self.check(lines([[{"key": "port", "value": b64("80")}]]), {}, 2, "--values base64")
+        for objects in (PAIRS, [PAIRS], [encoded], [CONSUL]):
+            self.check(lines(objects), KEYS, values="base64")
+            self.check(lines(objects), encoded, values="text")
+        self.check(lines({"key": kv["key"], "value": kv.get("value")} for kv in KVS), KEYS,
+                   values="etcd")
+        self.check(lines([{"port": 8080}]), {"port": "8080"}, values="base64")
         self.check(lines([[{"key": "a", "value": "New York"}]]), {}, 2, "not base64", "base64")
 
-    def test_single_lines_that_may_be_base64_stay_text_with_a_warning(self):
-        self.check(lines(PAIRS[:1]), {"app/city": b64("New York")}, message="--values base64")
-        self.check(lines(PAIRS), KEYS, values="base64")
+    def test_one_value_that_is_not_base64_makes_all_entries_text(self):
+        keys = {"a": b64("green"), "b": "true", "c": "New York", "d": "Rome"}
+        pairs = [{"key": key, "value": value} for key, value in keys.items()]
+        for objects in (pairs, [pairs], [keys]):
+            self.check(lines(objects), keys)
 
-    def test_a_list_of_plain_text_needs_no_option(self):
-        for values in (["New York", b64("green")], ["Rome", "true", "8080"], ["bill", "city"],
-                       ["0123456789abcdef" * 4], ["/+8A/w=="]):
-            keys = {f"k{i}": value for i, value in enumerate(values)}
-            self.check(lines([[{"key": key, "value": keys[key]} for key in keys]]), keys)
+    def test_lines_behind_an_ambiguous_entry_wait_for_it_and_keep_their_order(self):
+        text = 'put a 1\n{"key":"b","value":"Rome"}\n\nput b 2\ndel a\n'
+        self.check(text, {"a": "1"}, 2, "the lines before line 2 were executed")
+        self.check(text + '{"key":"c","value":"x"}', {"b": "2", "c": "x"})
+
+    def test_the_wait_for_a_value_that_is_not_base64_is_bounded(self):
+        large = [{"key": f"k{i}", "value": "A" * 2**20} for i in range(65)]
+        self.check(lines([*large, {"key": "a", "value": "x"}]), **AMBIGUOUS)
 
     def test_an_entry_that_was_added_to_a_list_has_the_form_of_the_list(self):
         for objects in ([[CONSUL[0], *PAIRS[1:]]], [[*PAIRS[:2], CONSUL[2]]],
-                        [CONSUL[0], *PAIRS[1:]],
-                        [[KVS[0], KVS[2], {"key": b64("app/color"), "value": b64("green")}]]):
-            self.check(lines(objects), KEYS, message="decoded from base64")
-        for word in ("New York", "true"):
-            self.check(lines([[*CONSUL, {"key": "x", "value": word}]]), KEYS | {"x": word},
-                       message="read as text")
-        self.check(lines([CONSUL, {"key": "x", "value": b64("green")}]), KEYS | {"x": b64("green")})
+                        [CONSUL[0], *PAIRS[1:]]):
+            self.check(lines(objects), KEYS)
+        self.check(lines([[*CONSUL, {"key": "x", "value": b64("dev")}]]), KEYS | {"x": "dev"})
+        binary = "3q2+78r+8A3erb7v"
+        self.check(lines([[*CONSUL, {"key": "x", "value": binary}]]),
+                   KEYS | {"x": {"base64": binary}})
+        self.check(lines([[*CONSUL, {"key": "x", "value": "New York"}]]), KEYS, 2, "not base64")
+        self.check(lines([CONSUL, {"key": "x", "value": "true"}]), KEYS, 2, "--values")
 
     def test_a_folder_of_consul_gets_an_empty_value(self):
         for folder in ({"flags": 0, "value": None}, {"flags": 0}, {"value": None}, {}):
@@ -85,56 +109,78 @@ class BatchFormats(ProcessTest):
             self.check("# settings\n" + lines([KEYS], indent=indent) + "\n", KEYS)
         self.check(lines([{"port": 8080, "debug": True, "b": {"base64": b64("x")}}]),
                    {"port": "8080", "debug": "true", "b": "x"})
+        for keys in ({"net": "x"}, {"header": "Welcome"}):
+            self.check(lines([keys]), keys)
         for value in (1.10, None, [1], {"b": "c"}):
             self.check(lines([KEYS | {"a": value}]), {}, 2, 'the value of "a"')
         self.check(lines([{"name": "a", "text": "b"}] * 2), {}, 2, "the whole input")
-        for mistake in ({"pt": "a", "value": "b"}, {"gte": "a"}, {"delete": "a"}, [KEYS],
+        for mistake in ({"pt": "a", "value": "b"}, {"header": {"a": "b"}}, {"delete": "a"}, [KEYS],
                         {"PUT": "a", "VALUE": "b"}, {"message": "Not Found", "status": 404},
                         {"Key": "a", "Value": "b"}, KEYS | {"end": "x"}):
             self.check(lines([mistake]), {}, 2)
 
-    def test_a_key_keeps_its_lease_or_is_skipped(self):
+    def test_a_large_object_is_read_in_linear_time(self):
+        # A quadratic reader needs minutes, and fails by the harness's timeout.
+        keys = {f"key/{number:06}": "x" for number in range(200_000)}
+        self.check(lines([keys | {"last": None}]), {}, 2, 'the value of "last"')
+
+    def test_a_key_keeps_its_lease_and_fails_if_the_lease_is_unknown(self):
         port = EtcdPort(self.cluster, 1)
         lease = int(port.call("lease/grant", {"TTL": 3600})["ID"])
         kvs = [KVS[0] | {"lease": lease}, KVS[1] | {"lease": lease + 1}]
         city = {"app/city": "New York"}
-        self.check(lines([ETCD | {"kvs": kvs}]), city, 0, "element 2 of the JSON at line 1 is skip")
-        self.check(lines(kvs), city, 0, "del(.lease)")
+        self.check(lines([ETCD | {"kvs": kvs}]), city, 3, "element 2 of the JSON at line 1: this")
+        self.check(lines(kvs), city, 3, 'remove its field "lease"')
         self.check(lines(port.call("kv/range", {"key": KVS[0]["key"]})["kvs"]), city)
         (entry,) = self.check(self.cluster.cairn("get", "app/city", "--json").text, city)
         self.assertEqual(int(entry["lease"], 16), lease)
 
-    def test_text_that_looks_like_base64_stays_text(self):
+    def test_the_keys_of_another_clusters_lease_share_a_new_lease(self):
+        lease = {"lease": "1b6d0e2f5a9c4d73"}
+        entries = [{"key": key, "value": value} | REVISIONS | lease for key, value in KEYS.items()]
+        head = lines([{"cairn": 1, "revision": 3}, lease | {"ttl": 31536000}, *entries[:2]])
+        # The empty line executes the first two keys before the third is read.
+        stored = self.check(head + "\n" + lines([entries[2], {"end": 3}]), KEYS)
+        (granted,) = self.cluster.cairn("lease", "list", "--json").lines
+        self.assertEqual(({entry["lease"] for entry in stored}, granted["seconds"]),
+                         ({granted["id"]}, 31536000))
+
+    def test_an_entry_with_revisions_is_not_judged_by_the_order_of_its_fields(self):
         pair = {"key": KVS[0]["key"], "value": KVS[0]["value"]}
         keys = {pair["key"]: pair["value"]}
-        self.check(lines([pair | REVISIONS | {"lease": None}], sort_keys=True), keys)
-        self.check(lines([pair | REVISIONS]), keys)
-        self.check(lines([pair]), keys, message="look like base64")
-        self.check(lines([{"key": "app/city", "value": "Rome", **REVISIONS}], sort_keys=True),
-                   {"app/city": "Rome"})
-
-    def test_words_stay_text_in_any_order_of_fields(self):
-        for key, value in (("bill", "paid"), ("bill", ""), ("user", "test"), ("app/city", "Rome")):
-            for sort in (False, True):
-                self.check(lines([{"key": key, **REVISIONS, "value": value}], sort_keys=sort),
-                           {key: value})
+        for entry in (KVS[0], reverse(KVS[0]), pair | REVISIONS):
+            self.check(lines([entry]), **AMBIGUOUS)
+            self.check(lines([entry]), keys, values="text")
+            self.check(lines([entry | {"lease": None}]), keys)
+        self.check(lines(KVS), **AMBIGUOUS)
+        for values in ("etcd", "base64"):
+            self.check(lines(map(reverse, KVS)), KEYS, values=values)
+        self.check(lines([{"key": "app/color", "value": "Rome", **REVISIONS}]),
+                   {"app/color": "Rome"})
+        self.check(lines([{"key": "a", "value": "x"}, KVS[0]]), {"a": "x"}, 2, "--values")
 
     def test_keys_without_values_are_stored_only_if_a_value_follows(self):
         self.check(lines(reversed(KVS)), KEYS)
         self.check("put a 1\n" + lines(KVS[2:]) + "put b 2\n", {"a": "1"}, 2, "line 2: etcd's keys")
 
-    def test_truncated_output_is_reported(self):
-        self.check(lines([ETCD | {"more": True}]), KEYS, message="truncated")
+    def test_a_truncated_list_fails(self):
+        self.check(lines([ETCD | {"more": True}]), {}, 2, "truncated")
+        self.check(lines([ETCD]), KEYS)
+        part = self.cluster.cairn("get", "app/", "--prefix", "--limit", "1", "--json").text
+        self.check(part, {}, 2, "truncated")
 
-    def test_ambiguous_or_broken_json_is_refused_with_a_next_step(self):
+    def test_an_export_with_a_wrong_count_fails(self):
+        entry = {"key": "a", "value": "Rome", **REVISIONS, "mod_revision": "3"}
+        self.check(lines([{"cairn": 1, "revision": 3}, entry, {"end": 2}]), {"a": "Rome"}, 2,
+                   "count differs")
+
+    def test_broken_json_is_refused_with_a_next_step(self):
         consul = lines([CONSUL], indent=1)
         large = ETCD | {"kvs": [KVS[0] | {"value": "A" * 2**20}] * 9}
         for text, message in (
-            (lines(KVS, sort_keys=True), "{base64: .key}"),
-            (lines([dict(reversed(KVS[0].items()))]), '"lease":null'),
             (lines(KVS[2:]), "--keys-only"),
             (lines([ETCD | {"kvs": KVS[2:]}]), "--keys-only"),
-            (lines([[{"Key": "a", "Value": None, "ModifyIndex": 1}]]), "{key: .Key"),
+            (lines([[{"Key": "a", "Value": None, "ModifyIndex": 1}]]), "element 1"),
             (consul[:-3], "line 16, column 3: invalid JSON"),
             (consul.replace('"app/color"', "color"), "line 8, column 10: invalid JSON"),
             (lines([[CONSUL[0] | {"value": "New York"}]]), "element 1"),

@@ -1,15 +1,11 @@
 """Commands that recognize files, and commands that edit the cluster file."""
 
-import lzma
-import pathlib
 import re
 import urllib.error
 import urllib.request
 
 from harness.case import ProcessTest
 from harness.cluster import PATIENCE, clean_environment, run_cairn
-
-SNAPSHOT = pathlib.Path(__file__).parent / "snapshots" / "etcd-3.5.snapshot.xz"
 
 
 class _InTheFolder(ProcessTest):
@@ -33,7 +29,9 @@ class KindsOfFiles(_InTheFolder):
         self.cairn("put", "color", "red")
         self.cairn("backup", "b.backup", "--after", "a.backup")
         text = (self.folder / "a.receipt").read_text("utf-8")
-        (self.folder / "mailed").write_text(text, "utf-16", newline="\r\n")
+        (self.folder / "mailed").write_text(text, "utf-16")
+        self.assertIn("iconv", self.cairn("verify", "mailed", *self.trust, code=6).err)
+        (self.folder / "mailed").write_text(text, "utf-8-sig", newline="\r\n")
         done = self.cairn("verify", "a.receipt", "a.head", "mailed", *self.trust)
         self.assertEqual(re.findall(r"(\S+) holds", done.text), ["a.receipt", "a.head", "mailed"])
         series = ("a.backup", "b.backup", "--json", *self.trust)
@@ -53,22 +51,6 @@ class KindsOfFiles(_InTheFolder):
             self.cairn("verify", *words, *self.trust, code=2)
         self.assertIn("there is no file", self.cairn("verify", "nothing", *self.trust, code=2).err)
         self.assertIn("--cluster-key", self.cairn("verify", "a.receipt", code=2).err)
-
-    def test_a_wrong_file_is_answered_with_the_right_command(self):
-        (self.folder / "an.export").write_text(self.cairn("export").text, "utf-8")
-        (self.folder / "etcd.db").write_bytes(lzma.decompress(SNAPSHOT.read_bytes()))
-        self.cairn("keys", "new", "my")
-        for words, code, advice in (
-            (("restore", "a.receipt", "--out", "new"), 6, "`cairn verify a.receipt`"),
-            (("restore", "etcd.db", "--out", "new"), 6, "`cairn import etcd.db --out DIR`"),
-            (("import", "a.backup", "--out", "new"), 2, "`cairn restore a.backup --out DIR`"),
-            (("prove", "show", "a.backup"), 6, "`cairn verify a.backup`"),
-            (("backup", "verify", "an.export"), 6, "`cairn import an.export --out DIR`"),
-            (("verify", "my.key"), 2, "is a key file"),
-            (("verify", self.cluster.config), 2, "pass it with --config"),
-            (("status", "--config", "a.receipt"), 2, "`cairn verify a.receipt`"),
-        ):
-            self.assertIn(advice, self.cairn(*words, code=code).err)
 
     def test_a_command_that_is_taken_as_a_path_gets_a_warning(self):
         for words in (("backup", "list"), ("backup", "verfy"), ("init", "status")):

@@ -36,7 +36,7 @@ class ExportRange(SharedClusterTest):
         for key, value in (values | {"apple": b"new", "app/new": b"new"}).items():
             self.assertTrue(self.cluster.get(key) == value, key)
 
-    def test_a_key_keeps_its_lease_and_is_skipped_if_the_lease_has_ended(self):
+    def test_a_key_keeps_its_lease_or_gets_a_new_one_if_the_lease_has_ended(self):
         for key in ("lock/ended", "lock/live", "other"):
             self.cluster.put(key, "holder", "--ttl", "3600")
         export = self.expect(0, "export", "lock/", "--prefix")
@@ -44,21 +44,24 @@ class ExportRange(SharedClusterTest):
         self.expect(0, "lease", "revoke", ended)
         self.expect(0, "del", "lock/live")
         done = self.expect(0, "batch", "--json", stdin=export.out)
-        self.assertEqual((done.json["executed"], done.json["lease_ended"]), (1, 1))
-        self.assertIn("line 3 is skipped", done.err)
+        self.assertEqual((done.json["executed"], done.json["lease_ended"]), (2, 1))
         again = self.expect(0, "export", "lock/", "--prefix").lines
-        self.assertEqual([(line["key"], line["lease"]) for line in again if "key" in line],
-                         [("lock/live", live)])
+        leases = {line["key"]: line["lease"] for line in again if "key" in line}
+        self.assertEqual(leases["lock/live"], live)
+        self.assertNotEqual(leases["lock/ended"], ended)
+        self.assertIn({"lease": leases["lock/ended"], "ttl": 3600}, again)
 
     def test_picked_lines_are_accepted_and_a_cut_export_or_a_condition_is_not(self):
         self.cluster.put("picked", "old")
         first, key, last = self.expect(0, "export", "picked").out.splitlines(keepends=True)
-        for given in (key, first + key + key + last, b'{"key":"picked","value":"old"}'):
+        for given in (key, first + key + last, b'{"key":"picked","value":"old"}'):
             self.cluster.put("picked", "new")
             self.expect(0, "batch", stdin=given)
             self.assertEqual(self.cluster.get("picked"), b"old")
         for given, reason in ((first + key, "is incomplete"),
                               (first + first + last, "is incomplete"),
+                              (first + key + key + last, "count differs"),
+                              (key + last, "lost its first line"),
                               (b'{"cairn":2,"revision":1}', "newer release"),
                               (b'{"key":"picked","value":"new","version":7}', '"version"')):
             self.assertIn(reason, self.expect(2, "batch", stdin=given).err)

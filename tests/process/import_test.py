@@ -212,7 +212,7 @@ class ImportInput(_ImportCase):
         self.assert_nothing_is_made(self.run_import(whole[:-30]), "line 1505", "cut off")
         self.assert_nothing_is_made(self.run_import(text_of(GIVEN[:-1])), "is incomplete")
         self.assert_nothing_is_made(self.run_import(text_of(GIVEN[:4] + GIVEN[5:])), '{"end":1502}')
-        self.assert_nothing_is_made(self.run_import(gzip.compress(whole.encode())), "is compressed")
+        self.assert_nothing_is_made(self.run_import(gzip.compress(whole.encode())), "unpack a")
         beyond = export_of(key_line("k" * 4097), key_line("fine"), key_line("big", "v" * (2 << 20)))
         self.assert_nothing_is_made(self.run_import(text_of(beyond)),
                                     'line 2: key "kkk', 'line 4: key "big"', "2 keys or leases")

@@ -75,7 +75,7 @@ class NarrowClientLine(_Lines):
         self.carries_once("put", "k", "-", stdin=VALUE, keys=True)
 
     def test_batch(self):
-        self.carries_once("batch", stdin=b'{"key": "k", "value": "%s"}\n' % VALUE)
+        self.carries_once("batch", stdin=b'{"put": "k", "value": "%s"}\n' % VALUE)
 
     def test_the_timeout_ends_a_transfer(self):
         cluster = self.make_cluster(1).form()

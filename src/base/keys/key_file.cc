@@ -48,6 +48,7 @@ class Fields {
     return line.substr(0, space) == field ? text::Trim(line.substr(space)) : std::string_view();
   }
   [[nodiscard]] bool AtEnd() { return NextLine().empty() && reader_.error().ok(); }
+  [[nodiscard]] const Status& error() const { return reader_.error(); }
   /// Of the line that was taken last.
   [[nodiscard]] std::size_t number() const { return number_; }
 
@@ -87,8 +88,9 @@ Result<KeyFile> Parse(std::string_view text, const std::string& path) {
   KeyFile keys;
   Fields fields(text);
   if (fields.NextLine() != kVersionLine) {
-    return Status::Usage(path +
-                         " is not a key file of version 1; `cairn keys new NAME` creates one");
+    return Status::Usage(path + " is not a key file of version 1" +
+                         (fields.error().ok() ? "; `cairn keys new NAME` creates one"
+                                              : ": " + fields.error().message()));
   }
   keys.name = fields.Take("name");
   const bool whole = CheckName(keys.name).ok() &&

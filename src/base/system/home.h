@@ -8,8 +8,8 @@
 
 namespace cairn::system {
 
-/// Replaces a leading `~` or `~user` by that home folder. If only the path as it is written exists, below
-/// `base`, that is meant: it may hold a node's data. Usage if both exist, or if the home is unknown.
+/// Replaces a leading `~/` by $HOME. If only the literal path exists below `base`, returns that path,
+/// because it may hold a node's data. Returns kUsage if both exist, if $HOME is not set, or for `~user`.
 [[nodiscard]] Result<std::string> ExpandHome(const std::string& path,
                                              const std::string& base = ".");
 

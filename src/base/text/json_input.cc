@@ -1,83 +1,97 @@
 #include "base/text/json_input.h"
 
 #include <algorithm>
-#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "base/text/lines.h"
 #include "base/text/mistake.h"
 
 namespace cairn::text {
 namespace {
 
-/// What the parser does not mind. Fields are compared as they are written.
-Status CheckShape(std::string_view text, std::size_t* wrong_at, std::size_t most_syntax) {
-  std::vector<std::set<std::string_view>> open;
-  std::size_t begin = 0;  // of the last string
-  std::string_view last;
-  std::size_t syntax = 0;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    const char c = text[at];
-    // Tabs count, because an error of the parser quotes each as eight bytes.
-    if (c != ' ' && c != '"' && ++syntax > most_syntax) {
-      *wrong_at = at;
-      return Status::Usage("this JSON has more than " + std::to_string(most_syntax) +
-                           " bytes outside its strings; write it with fewer elements");
-    }
-    if (c == '"') {
-      for (begin = at++; at < text.size() && text[at] != '"'; ++at) {
-        at += text[at] == '\\' ? 1 : 0;
-      }
-      last = text.substr(begin, at + 1 - begin);
-    } else if (c == ':' && !open.empty() && !last.empty() && !open.back().insert(last).second) {
-      *wrong_at = begin;
-      return Status::Usage("this field appears twice in one object; remove one of them");
-    } else if (c == '{' || c == '[') {
-      open.emplace_back();
-    } else if ((c == '}' || c == ']') && !open.empty()) {
-      open.pop_back();
-    }
-    last = c == ':' || c == ',' ? std::string_view() : last;
-    if (open.size() > kMaxJsonDepth) {
-      *wrong_at = at;
-      return Status::Usage("this JSON is more than " + std::to_string(kMaxJsonDepth) +
-                           " levels deep; nest it less deeply");
-    }
-  }
-  return Status::Ok();
-}
+/// Builds a value from the parser's events. nlohmann's own builder takes quadratic time for a large
+/// object, and with a callback also for a long list of objects.
+struct JsonBuilder final : nlohmann::json_sax<Json> {
+  JsonBuilder(Json* root, std::size_t most) : next(root), most_values(most) {}
 
-/// The library's sentence, without its number, its place and its copy of the input.
-std::string Reason(std::string_view what) {
-  const std::size_t dash = what.find(" - ");
-  what.remove_prefix(dash == std::string_view::npos ? 0 : dash + 3);
-  return std::string(what.substr(0, what.find("; last read")));
-}
+  bool null() override { return Add(nullptr); }
+  bool boolean(bool value) override { return Add(value); }
+  bool number_integer(number_integer_t value) override { return Add(value); }
+  bool number_unsigned(number_unsigned_t value) override { return Add(value); }
+  bool number_float(number_float_t value, const string_t& /*text*/) override { return Add(value); }
+  bool string(string_t& value) override { return Add(std::move(value)); }
+  bool binary(binary_t& /*value*/) override { return false; }
+  bool start_object(std::size_t /*size*/) override { return Add(Json::object()); }
+  bool start_array(std::size_t /*size*/) override { return Add(Json::array()); }
+  bool key(string_t& name) override {
+    next = &open.back()->get_ref<Json::object_t&>().emplace_back(std::move(name), nullptr).second;
+    return true;
+  }
+  bool end_object() override {
+    std::vector<std::string_view> names;
+    names.reserve(open.back()->size());
+    for (const auto& field : open.back()->get_ref<Json::object_t&>()) {
+      names.emplace_back(field.first);
+    }
+    std::ranges::sort(names);
+    const auto twice = std::ranges::adjacent_find(names);
+    return twice == names.end()
+               ? end_array()
+               : Fail("the field " + QuoteUnlessSecret(*twice) + " appears twice in one object");
+  }
+  bool end_array() override {
+    open.pop_back();
+    return true;
+  }
+  bool parse_error(std::size_t position, const std::string& /*token*/,
+                   const Json::exception& error) override {
+    // The library's sentence follows its position, and precedes a copy of the input.
+    std::string_view what = error.what();
+    what = what.substr(0, std::min(what.find("; last read"), what.find(" parsing '")));
+    wrong_at = position - 1;
+    const std::size_t dash = what.find(" - ");
+    return Fail(std::string(what.substr(dash == what.npos ? what.find("] ") + 2 : dash + 3)));
+  }
+
+  bool Add(Json value) {
+    if (!open.empty() && open.back()->is_array()) {
+      next = &open.back()->emplace_back();
+    }
+    *next = std::move(value);
+    if (next->is_structured()) {
+      open.push_back(next);
+    }
+    if (open.size() > kMaxJsonDepth) {
+      return Fail("it is more than " + std::to_string(kMaxJsonDepth) + " levels deep");
+    }
+    return ++values <= most_values ||
+           Fail("it has more than " + std::to_string(most_values) + " values");
+  }
+  bool Fail(std::string reason) {
+    why = std::move(reason);
+    return false;
+  }
+
+  Json* next;  // Receives the next value, except in a list.
+  std::vector<Json*> open;
+  std::size_t most_values;
+  std::size_t values = 0;
+  std::size_t wrong_at = 0;
+  std::string why;
+};
 
 }  // namespace
 
-Result<Json> ParseJson(std::string_view text, std::size_t* wrong_at, std::size_t most_syntax) {
-  if (Status status = CheckShape(text, wrong_at, most_syntax); !status.ok()) {
-    return status;
+Result<Json> ParseJson(std::string_view text, std::size_t* wrong_at, std::size_t most_values) {
+  Json root;
+  JsonBuilder builder(&root, most_values);
+  if (Json::sax_parse(text, &builder)) {
+    return root;
   }
-  std::string why;
-  try {
-    return Json::parse(text);
-  } catch (const Json::parse_error& error) {
-    // At the end of the text the place is behind its last character.
-    *wrong_at = std::min(error.byte - 1, text.find_last_not_of(" \t\n") + 1);
-    const std::string_view rest = text.substr(*wrong_at);
-    const bool closes = rest.starts_with(']') || rest.starts_with('}');
-    why = closes && Trim(text.substr(0, *wrong_at)).ends_with(',')
-              ? "remove the comma before this bracket"
-              : Lookalike(rest);
-    why = why.empty() ? Reason(error.what()) : why;
-  } catch (const Json::out_of_range&) {
-    *wrong_at = 0;
-    why = "a number in it is too large";
-  }
-  return Status::Usage("invalid JSON: " + why);
+  // An error at the end of the text points just behind its last character.
+  *wrong_at = std::min(builder.wrong_at, text.find_last_not_of(" \t\n") + 1);
+  return Status::Usage("invalid JSON: " + builder.why);
 }
 
 }  // namespace cairn::text

@@ -1,5 +1,5 @@
 #pragma once
-// Reads JSON that a person wrote, and says where it is wrong.
+// Parses JSON from users in linear time, and reports where it is invalid.
 
 #include <cstddef>
 #include <limits>
@@ -13,12 +13,10 @@ namespace cairn::text {
 /// Lists and objects within each other: room for the deepest transaction.
 inline constexpr std::size_t kMaxJsonDepth = 512;
 
-/// Usage, with a sentence and the place in `wrong_at`, if the text is no JSON, is too deep, or has
-/// one field twice in an object, of which one would be ignored. Also if it has more than `most_syntax`
-/// bytes outside its strings, not counting spaces. Each element needs such a byte, so this bounds the
-/// memory that the parser takes beyond that for strings.
+/// Returns kUsage if the text is not JSON, is too deep, repeats a field in an object, or has more than
+/// `most_values` values. `wrong_at` receives the offset of a syntax error, and 0 for the other errors.
 [[nodiscard]] Result<Json> ParseJson(
     std::string_view text, std::size_t* wrong_at,
-    std::size_t most_syntax = std::numeric_limits<std::size_t>::max());
+    std::size_t most_values = std::numeric_limits<std::size_t>::max());
 
 }  // namespace cairn::text

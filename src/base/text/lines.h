@@ -1,8 +1,8 @@
 #pragma once
 // The one reader of text that people type and save: commands, the cluster file, key files, proofs.
-// It takes UTF-8 and UTF-16, with or without a byte order mark, and lines that end with LF or CR LF
-// (with CR in a text without any LF). The last line needs no end. Other bytes stay as they are,
-// also if they are no UTF-8. Values that are given as files are bytes, and do not pass here.
+// Text is UTF-8, with or without a byte order mark, and lines end with LF or CR LF. The last line needs
+// no end. A NUL, as in UTF-16, and a CR within a line are errors; other bytes stay as they are, even if
+// they are not UTF-8. Values that are given as files are bytes, and do not pass here.
 
 #include <cstddef>
 #include <optional>
@@ -38,25 +38,17 @@ class LineReader {
 
   /// After Next has returned nothing: no line will follow.
   [[nodiscard]] bool ended() const { return at_end_ || !error_.ok(); }
-  /// Usage if the lines have ended at one that is too long or can't be decoded.
+  /// Returns kUsage if reading has stopped at a line that is too long or is not text.
   [[nodiscard]] const Status& error() const { return error_; }
+  [[nodiscard]] bool is_too_long() const { return searched_ - begin_ > limit_; }
 
  private:
-  enum class Encoding { kUnknown, kBytes, kUtf16Little, kUtf16Big };
-
-  void Detect();
-  void DecodeUtf16();
-
-  Encoding encoding_ = Encoding::kUnknown;
   std::size_t limit_ = kMaxLineBytes;
-  std::string raw_;  // not yet decoded
   std::string text_;
   std::size_t begin_ = 0;     // of the next line in text_
-  std::size_t searched_ = 0;  // no line ends between begin_ and this place
+  std::size_t searched_ = 0;  // no line ends between begin_ and this offset
   std::size_t number_ = 0;
   bool at_end_ = false;
-  bool has_lf_ = false;
-  std::string flaw_;  // why the bytes behind text_ can't be decoded
   Status error_;
 };
 

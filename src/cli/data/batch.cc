@@ -13,7 +13,6 @@
 #include "base/text/json_input.h"
 #include "base/text/lines.h"
 #include "base/text/mistake.h"
-#include "base/text/packed.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
 #include "cli/data/export_reader.h"
@@ -29,27 +28,29 @@ namespace {
 /// What one run of the client takes: lines, and their bytes.
 constexpr std::size_t kMostLines = 10'000;
 constexpr std::size_t kMostBytes = std::size_t{8} << 20;
+/// Bounds the memory of the lines that wait because entries are ambiguous.
+constexpr std::size_t kMostHeldBytes = std::size_t{64} << 20;
 constexpr Micros kSayEvery = kSecond / 2;
 constexpr char kSplitAdvice[] =
-    "split the JSON of etcdctl with jq -c '.kvs[]', and a list with jq -c '.[]'";
-constexpr char kForeignLease[] =
-    "this cluster has no such lease (etcd's leases are not copied, and jq may round their IDs); "
-    "to store the key without expiry, use jq -c '.kvs[] | del(.lease)'";
+    "split a large list with jq -c '.[]', and etcdctl's output with jq -c '.kvs[]' (then pass "
+    "--values etcd)";
+constexpr char kUnknownLease[] =
+    "this cluster does not have the key's lease, and the input lacks its duration; to store the "
+    "key without expiry, remove its field \"lease\"";
+
+/// What is kept of a line while its operation runs.
+struct Sent {
+  std::size_t number = 0;
+  std::size_t element = 0;
+  bool is_delete = false;        // of one key, without a transaction
+  api::LeaseId entry_lease = 0;  // as the input names it; 0 for an operation
+};
 
 struct BatchLine {
   client::Operation operation;
   std::vector<std::string> keys;
   bool has_ranges = false;
-  bool is_delete = false;  // of one key, without a transaction
-};
-
-/// What is kept of a line while its operation runs.
-struct Sent {
-  std::size_t number;
-  std::size_t element;
-  bool is_delete;
-  bool is_exported;
-  bool awaits_value;  // See ExportReader::CheckValues.
+  Sent sent = {};
 };
 
 /// `element` counts from 1 in a JSON list, and is 0 outside a list.
@@ -145,8 +146,8 @@ void AddKeys(const api::Transaction& transaction, BatchLine* line) {
 
 BatchLine LineOf(const api::Transaction& transaction) {
   BatchLine line{OperationOf(transaction), {}};
-  line.is_delete = line.operation.write != Op::kTxn &&
-                   std::holds_alternative<api::TxnDelete>(transaction.then.front());
+  line.sent.is_delete = line.operation.write != Op::kTxn &&
+                        std::holds_alternative<api::TxnDelete>(transaction.then.front());
   AddKeys(transaction, &line);
   return line;
 }
@@ -157,18 +158,10 @@ class BatchRun {
       : client_(client), streams_(streams), json_(json), progress_(progress), export_(form) {}
 
   Status Run() {
-    bool begins_with_json = false;
-    for (bool is_first = true; !reader_.ended(); is_first = false) {
+    while (!reader_.ended()) {
       const Result<std::string> read = streams_.read_some(kMostBytes);
       if (!read.ok()) {
         return read.status();
-      }
-      if (const std::string advice = is_first ? text::AdviceIfPacked(read.value()) : "";
-          !advice.empty()) {
-        return EndAt(Status::Usage("standard input " + advice));
-      }
-      if (is_first) {
-        begins_with_json = read->starts_with(R"({"header")") || read->starts_with('[');
       }
       reader_.Add(read.value());
       while (const std::optional<text::Line> line = reader_.Next()) {
@@ -177,25 +170,27 @@ class BatchRun {
         }
       }
       // The input has ended, or its next line may come much later.
-      const bool awaits_value = !reader_.ended() && !export_.CheckValues().ok();
-      if (Status status = awaits_value ? Status::Ok() : Flush(); !status.ok()) {
+      if (Status status = Flush(); !status.ok()) {
         return status;
       }
       streams_.out->flush();
     }
     if (const Status& error = reader_.error(); !error.ok()) {
-      return EndAt(begins_with_json ? text::WithClause(error, kSplitAdvice) : error);
+      return EndAt(reader_.is_too_long() ? text::WithClause(error, kSplitAdvice) : error);
     }
     if (key_map_) {
       const text::Line line{"{", document_line_};
       const Status listed = export_.ListKeyMap(&*key_map_);
-      const Status taken =
-          listed.ok() ? TakeParsed(line, *std::move(key_map_)) : EndAt(Wrong(line, listed));
-      return taken.ok() ? Flush() : taken;
+      if (Status taken =
+              listed.ok() ? TakeParsed(line, *std::move(key_map_)) : EndAt(Wrong(line, listed));
+          !taken.ok()) {
+        return taken;
+      }
     }
-    const Status ended = document_.empty() ? export_.CheckComplete()
-                                           : ParseJson({document_, document_line_}).status();
-    return ended.ok() ? ended : EndAt(ended);
+    const Status ended = !document_.empty() ? ParseJson({document_, document_line_}).status()
+                         : !held_.empty()   ? Ambiguous()
+                                            : export_.CheckComplete();
+    return ended.ok() ? Flush() : EndAt(ended);
   }
 
   /// Returns the outcome of the batch, given that of Run.
@@ -236,11 +231,8 @@ class BatchRun {
                   << (key_exists_ > 0
                           ? ", " + text::CountText(key_exists_) + " refused for an existing key"
                           : "")
-                  << (lease_ended_ > 0
-                          ? ", " + text::CountText(lease_ended_) +
-                                (export_.has_etcd_keys() ? " skipped for an unknown lease"
-                                                         : " skipped for an ended lease")
-                          : "")
+                  << (lease_ended_ > 0 ? ", " + text::CountText(lease_ended_) + " with a new lease"
+                                       : "")
                   << "\n";
   }
 
@@ -248,9 +240,16 @@ class BatchRun {
   /// Executes the lines before a wrong one.
   Status EndAt(const Status& wrong) {
     const Status before = Flush();
+    const std::string executed =
+        "the lines before " +
+        (held_.empty() ? "it" : "line " + std::to_string(held_.front().sent.number)) +
+        " were executed";
     return !before.ok() ? before
-                        : text::WithClause(wrong, done_ == 0 ? "nothing was executed"
-                                                             : "the lines before it were executed");
+                        : text::WithClause(wrong, done_ == 0 ? "nothing was executed" : executed);
+  }
+
+  [[nodiscard]] Status Ambiguous() const {
+    return Status::Usage(BatchPosition(held_.front().sent.number, 0) + ": " + export_.ambiguity());
   }
 
   /// Reports a mistake in a whole line, or in the current element of its list.
@@ -301,7 +300,7 @@ class BatchRun {
     }
     api::Transaction transaction;
     transaction.then.push_back(std::move(operation).value());
-    return Enqueue(given, transaction, false);
+    return Admit(given, std::move(transaction), false);
   }
 
   Status TakeJson(const text::Line& given) {
@@ -309,7 +308,7 @@ class BatchRun {
     if (!parsed.ok()) {
       return EndAt(parsed.status());
     }
-    if (done_ == 0 && sent_.empty() && ExportReader::IsKeyMap(parsed.value())) {
+    if (done_ == 0 && sent_.empty() && held_.empty() && ExportReader::IsKeyMap(parsed.value())) {
       key_map_ = std::move(parsed).value();
       document_line_ = given.number;
       return Status::Ok();
@@ -335,18 +334,39 @@ class BatchRun {
       reader_.SetLimit(offline::ImportLines::kLineBytes);  // An export can have longer lines.
       return Status::Ok();
     }
-    const Result<api::Transaction> transaction =
+    Result<api::Transaction> transaction =
         kind.ok() ? TransactionOfJson(std::move(json)) : kind.status();
-    return transaction.ok()
-               ? Enqueue(given, transaction.value(), kind.value() == ExportReader::Kind::kKey)
-               : EndAt(Wrong(given, transaction.status()));
+    return transaction.ok() ? Admit(given, std::move(transaction).value(),
+                                    kind.value() == ExportReader::Kind::kKey)
+                            : EndAt(Wrong(given, transaction.status()));
   }
 
-  Status Enqueue(const text::Line& given, const api::Transaction& transaction, bool is_exported) {
+  /// Queues the line for execution, or holds it back while earlier entries are ambiguous.
+  Status Admit(const text::Line& given, api::Transaction transaction, bool is_entry) {
     if (const Status valid = api::CheckTransaction(transaction); !valid.ok()) {
       return EndAt(Wrong(given, valid));
     }
+    const api::LeaseId lease = is_entry ? std::get<api::TxnPut>(transaction.then[0]).lease : 0;
+    if (const api::LeaseGrant* const grant = export_.FindLease(lease)) {
+      std::get<api::TxnPut>(transaction.then[0]).lease = grant->id;
+    }
     BatchLine line = LineOf(transaction);
+    line.sent = {given.number, element_, line.sent.is_delete, lease};
+    held_bytes_ += sizeof line + line.operation.key.size() + line.operation.value.size();
+    held_.push_back(std::move(line));
+    if (export_.ambiguity() != nullptr) {
+      return held_bytes_ > kMostHeldBytes ? EndAt(Ambiguous()) : Status::Ok();
+    }
+    Status status;
+    for (auto next = held_.begin(); status.ok() && next != held_.end(); ++next) {
+      status = Enqueue(std::move(*next));
+    }
+    held_.clear();
+    held_bytes_ = 0;
+    return status;
+  }
+
+  Status Enqueue(BatchLine line) {
     const bool conflicts =
         line.has_ranges || std::ranges::any_of(line.keys, [this](const std::string& key) {
           return keys_.contains(key);
@@ -356,35 +376,66 @@ class BatchRun {
         return status;
       }
     }
-    sent_.push_back(
-        {given.number, element_, line.is_delete, is_exported, !export_.CheckValues().ok()});
+    sent_.push_back(line.sent);
     bytes_ += line.operation.key.size() + line.operation.value.size();
     keys_.insert(line.keys.begin(), line.keys.end());
     operations_.push_back(std::move(line.operation));
     return line.has_ranges ? Flush() : Status::Ok();
   }
 
-  /// Executes the lines that were taken.
+  /// Repeats each put whose exported lease does not exist, with a new lease of the same duration.
+  Status RetryWithNewLeases(const std::vector<client::Operation>& operations,
+                            const std::vector<Sent>& sent,
+                            std::vector<client::OperationResult>* results) {
+    std::vector<client::Operation> grants;
+    std::vector<client::Operation> puts;
+    std::vector<std::size_t> indexes;  // of puts in results
+    for (std::size_t i = 0; i < sent.size(); ++i) {
+      api::LeaseGrant* const grant = export_.FindLease(sent[i].entry_lease);
+      if (grant == nullptr || (*results)[i].code != Code::kNoLease) {
+        continue;
+      }
+      api::Transaction put = api::DecodeTransaction(operations[i].value).value();
+      api::LeaseId& lease = std::get<api::TxnPut>(put.then[0]).lease;
+      if (lease == grant->id) {  // No earlier put has replaced this lease yet.
+        grant->id = client_->NewLeaseId();
+        grants.push_back({Op::kLease, {}, api::EncodeGrant(*grant)});
+      }
+      lease = grant->id;
+      puts.push_back(OperationOf(put));
+      indexes.push_back(i);
+    }
+    if (puts.empty()) {
+      return Status::Ok();
+    }
+    for (const client::OperationResult& granted : client_->Run(grants)) {
+      if (!granted.ok()) {
+        return {granted.code, "can't grant a new lease for the export's keys: " + granted.message};
+      }
+    }
+    auto index = indexes.begin();
+    for (client::OperationResult& result : client_->Run(puts)) {
+      lease_ended_ += result.ok() ? 1 : 0;
+      (*results)[*index++] = std::move(result);
+    }
+    return Status::Ok();
+  }
+
+  /// Executes the queued lines.
   Status Flush() {
-    std::vector<client::Operation> operations = std::exchange(operations_, {});
+    const std::vector<client::Operation> operations = std::exchange(operations_, {});
     const std::vector<Sent> sent = std::exchange(sent_, {});
-    const Status values = export_.CheckValues();
-    const auto held = values.ok() ? sent.end() : std::ranges::find_if(sent, &Sent::awaits_value);
-    operations.erase(operations.begin() + (held - sent.begin()), operations.end());
-    const std::vector<client::OperationResult> results = client_->Run(operations);
+    std::vector<client::OperationResult> results = client_->Run(operations);
     keys_.clear();
     bytes_ = 0;
-    Status failure;  // The lines ran concurrently, so those after a failed line count too.
+    // The lines ran concurrently, so those after a failed line count too.
+    Status failure = RetryWithNewLeases(operations, sent, &results);
     for (std::size_t i = 0; i < results.size(); ++i) {
-      const client::OperationResult& result = results[i];
+      client::OperationResult& result = results[i];
       const auto position = [&] { return BatchPosition(sent[i].number, sent[i].element); };
-      if (sent[i].is_exported && result.code == Code::kNoLease) {
-        ++lease_ended_;  // Without its lease, the key would never expire.
-        *streams_.err << "cairn batch: " << position() << " is skipped, because "
-                      << (export_.has_etcd_keys() ? kForeignLease
-                                                  : "the lease of its key has ended")
-                      << "\n";
-        continue;
+      if (result.code == Code::kNoLease && sent[i].entry_lease != 0 &&
+          export_.FindLease(sent[i].entry_lease) == nullptr) {
+        result.message = kUnknownLease;
       }
       const bool can_lack_its_key = operations[i].write != Op::kTxn;
       if (!result.ok() && result.code != Code::kConditionFailed &&
@@ -419,10 +470,7 @@ class BatchRun {
       said_ = now;
       *streams_.err << "\r\x1b[K" << text::CountText(done_) << " lines" << std::flush;
     }
-    return held == sent.end() || !failure.ok()
-               ? failure
-               : Status::Usage(BatchPosition(held->number, held->element) + ": " +
-                               values.message());
+    return failure;
   }
 
   /// Prints what the transaction has read, and counts what it has deleted.
@@ -468,7 +516,9 @@ class BatchRun {
   std::optional<text::Json> key_map_;
   std::size_t document_line_ = 0;
   int open_brackets_ = 0;
-  std::size_t element_ = 0;  // See BatchPosition.
+  std::size_t element_ = 0;      // See BatchPosition.
+  std::vector<BatchLine> held_;  // See Admit.
+  std::size_t held_bytes_ = 0;
   std::vector<client::Operation> operations_;
   std::vector<Sent> sent_;      // one for each of operations_
   std::set<std::string> keys_;  // of operations_
@@ -477,7 +527,7 @@ class BatchRun {
   std::uint64_t deleted_ = 0;  // keys
   std::uint64_t not_found_ = 0;
   std::uint64_t condition_failed_ = 0;
-  std::uint64_t lease_ended_ = 0;
+  std::uint64_t lease_ended_ = 0;  // keys that got a new lease
   std::uint64_t key_exists_ = 0;
   Status first_existing_;            // The refusal of the first of those lines.
   bool failed_after_write_ = false;  // The failed line has written, but its output is incomplete.
@@ -489,8 +539,9 @@ class BatchRun {
 
 int RunBatch(client::Client* client, const Streams& streams, bool json, std::string_view values,
              bool progress) {
-  const ValueForm form = values.empty()     ? ValueForm::kDetect
+  const ValueForm form = values.empty()     ? ValueForm::kUnknown
                          : values == "text" ? ValueForm::kText
+                         : values == "etcd" ? ValueForm::kEtcd
                                             : ValueForm::kBase64;
   BatchRun run(client, streams, json, progress, form);
   const Status status = run.Outcome(run.Run());

@@ -1,210 +1,94 @@
 #include "cli/data/export_reader.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <utility>
 
-#include "base/text/nearest.h"
+#include "api/json/lease_id.h"
+#include "base/text/plural.h"
 #include "base/text/text.h"
 
 namespace cairn::cli {
 namespace {
 
-constexpr char kEtcdConversion[] =
-    R"(pipe the output of etcdctl through jq -c '.kvs[] | {key: {base64: .key}, value: {base64: (.value // "")}}')";
-constexpr char kFormAdvice[] = "; choose with --values text or --values base64";
+constexpr char kAmbiguousEntries[] =
+    "the entries may be text or base64; pass --values text, --values base64 for encoded values as "
+    "in Consul, or --values etcd for encoded keys and values";
+// etcd omits an empty value, and with --keys-only it omits all values.
+constexpr char kNoEtcdValues[] =
+    R"(etcd's keys have no values, as with --keys-only; to store empty values, add "value":"")";
+constexpr char kTruncatedList[] =
+    R"(the list is truncated; get it again without --limit, or remove its field "more")";
 
-/// Decodes a field that is base64 text. A missing field is empty.
-std::optional<std::string> DecodedField(const text::Json& line, const char* name) {
-  return text::BytesOf({{"base64", line.value(name, text::Json(""))}});
+/// Returns null if the field is missing, or if `object` is not an object.
+const text::Json& JsonField(const text::Json& object, const char* name) {
+  static const text::Json kMissing;
+  const auto field = object.find(name);
+  return field == object.end() ? kMissing : *field;
 }
 
-bool IsPair(const text::Json& line) {
-  return line.contains("key") && line.size() == 1 + line.count("value") + line.count("flags");
+bool IsBase64(const text::Json& field) {
+  return field.is_string() && text::FromBase64(field.get_ref<const std::string&>());
 }
 
-/// Returns true if the value is base64 for at least `min_bytes` bytes of text.
-bool DecodesToText(const text::Json& pair, std::size_t min_bytes) {
-  const std::string value = DecodedField(pair, "value").value_or("");
-  const auto is_text = [](unsigned char c) { return c >= ' ' || (c >= '\t' && c <= '\r'); };
-  return value.size() >= min_bytes && text::IsUtf8(value) && std::ranges::all_of(value, is_text);
+bool IsConsulEntry(const text::Json& entry) {
+  return entry.contains("flags") || entry.contains("namespace") || entry.contains("partition");
 }
 
-/// Returns true if the list has only pairs with valid base64, and at least a tenth of them decode to text.
-bool MayBeEncoded(const text::Json& list) {
-  std::size_t texts = 0;
-  for (const text::Json& pair : list) {
-    if (!IsPair(pair) || !(DecodedField(pair, "value") || pair.at("value").is_null())) {
-      return false;
+/// A response without keys has only its header.
+bool IsEtcdResponse(const text::Json& json) {
+  return JsonField(json, "kvs").is_array() ||
+         (json.size() == 1 && JsonField(json, "header").contains("revision"));
+}
+
+/// etcdctl prints a lease as a number, and etcd's JSON gateway as a decimal string.
+text::Json LeaseFromEtcd(const text::Json& lease) {
+  const std::string decimal = lease.is_string() ? lease.get<std::string>() : text::Dump(lease);
+  return lease.is_null() || decimal == "0"
+             ? text::Json()
+             : text::Json(text::ClientText(std::strtoull(decimal.c_str(), nullptr, 10)));
+}
+
+/// Drops the fields that describe an entry's past. Others stay, so that the put is rejected.
+void DropRevisions(text::Json* entry) {
+  if (JsonField(*entry, "op") == "get" && JsonField(*entry, "entry").is_object()) {
+    *entry = {{"key", entry->at("key")},
+              {"value", JsonField(*entry, "value")},
+              {"lease", JsonField(entry->at("entry"), "lease")}};
+  } else if (entry->contains("slot") && entry->contains("created")) {
+    for (const char* name : {"slot", "revision", "created", "version"}) {
+      entry->erase(name);
     }
-    // Short words often decode to text by chance, but they have no padding.
-    const bool is_padded = DecodedField(pair, "value").value_or("").size() % 3 != 0;
-    texts += DecodesToText(pair, is_padded ? 1 : 4) ? 1 : 0;
-  }
-  return texts > 0 && 10 * texts >= list.size();
-}
-
-/// Drops the fields that `cairn get --json` prints and an export lacks.
-void RewriteGetResult(text::Json* line) {
-  if (line->value("op", text::Json()) == "get" && line->value("entry", text::Json()).is_object()) {
-    *line = {{"key", line->at("key")},
-             {"value", line->at("value")},
-             {"lease", line->at("entry")["lease"]}};
-  } else if (line->contains("slot") && line->contains("created")) {
-    for (const char* name : {"slot", "revision", "created", "version", "more"}) {
-      line->erase(name);
-    }
-  }
-}
-
-/// Unknown fields stay, so that the reader of transactions rejects them.
-void RewriteAsPut(text::Json* line) {
-  text::Json key = std::move(line->at("key"));
-  line->erase("key");
-  (*line)["put"] = std::move(key);
-  // Without the revisions, "version" may be meant as a condition, which must not be dropped.
-  if (line->erase("create_revision") + line->erase("mod_revision") > 0) {
-    line->erase("version");
-  }
-  if (line->contains("lease") && line->at("lease").is_null()) {
-    line->erase("lease");
+  } else if (entry->erase("create_revision") + entry->erase("mod_revision") > 0) {
+    entry->erase("version");  // Without the revisions, it may be meant as a condition.
   }
 }
 
 }  // namespace
 
-Status ExportReader::CheckValues() const {
-  // etcd omits an empty value, and with --keys-only it omits all values.
-  if (has_etcd_keys_ && !has_etcd_values_) {
-    return Status::Usage(
-        std::string("etcd's keys have no values, as with --keys-only; to store empty values, ") +
-        kEtcdConversion);
-  }
-  return Status::Ok();
-}
-
-void ExportReader::RewriteEtcdKey(text::Json* line) {
-  warnings_.insert("keys and values in etcd's form were decoded from base64");
-  has_etcd_keys_ = true;
-  has_etcd_values_ = has_etcd_values_ || line->contains("value");
-  for (const char* name : {"key", "value"}) {
-    (*line)[name] = {{"base64", line->value(name, text::Json(""))}};
-  }
-  if (const auto lease = line->find("lease"); lease != line->end()) {
-    const std::string decimal = lease->is_string() ? lease->get<std::string>() : text::Dump(*lease);
-    const std::uint64_t id = std::strtoull(decimal.c_str(), nullptr, 10);
-    *lease = id == 0 ? text::Json() : text::Json(text::ClientText(id));
-  }
-}
-
-Status ExportReader::RewritePair(text::Json* line) {
-  const bool has_own_flags = line->contains("flags");
-  has_flags_ = has_flags_ || has_own_flags;
-  if (line->value("flags", text::Json(0)) != 0) {
-    warnings_.insert("cairn does not store the flags of Consul's keys");
-  }
-  line->erase("flags");
-  // Other keys without a value may come from a read with --keys-only, and must not be emptied.
-  const bool is_folder = (is_in_list_ || has_flags_ || form_ != ValueForm::kDetect) &&
-                         text::BytesOf(line->at("key")).value_or("").ends_with('/');
-  if ((has_own_flags || is_folder) && line->value("value", text::Json()).is_null()) {
-    (*line)["value"] = "";
-  }
-  const text::Json value = line->value("value", text::Json());
-  if (form_ == ValueForm::kText || !value.is_string()) {
-    return Status::Ok();
-  }
-  // Words such as "true" and "Rome" are valid base64 too, but have no padding and seldom decode to text.
-  const std::optional<std::string> bytes = DecodedField(*line, "value");
-  const bool looks_encoded = bytes && (bytes->size() % 3 != 0 || DecodesToText(*line, 1));
-  if (form_ == ValueForm::kBase64 || has_own_flags || (has_flags_ && looks_encoded)) {
-    if (!bytes) {
-      return Status::Usage("the value is not base64; if all values are text, pass --values text");
-    }
-    warnings_.insert("values in Consul's form were decoded from base64");
-    line->at("value") = {{"base64", value}};
-  } else if (looks_encoded || (has_flags_ && value != "")) {
-    warnings_.insert(std::string("values that may be base64 were read as text") + kFormAdvice);
-  }
-  return Status::Ok();
-}
-
-Status ExportReader::RewriteForeignKey(text::Json* line) {
-  const bool follows_etcd = has_etcd_keys_ && is_in_list_ && IsPair(*line);
-  if (line->contains("flags") || (IsPair(*line) && !follows_etcd)) {
-    if (Status status = RewritePair(line); !status.ok()) {
-      return status;
-    }
-  }
-  // etcdctl prints a lease as a number. etcd's JSON gateway puts all numbers in quotes.
-  const bool has_etcd_types = line->value("lease", text::Json()).is_number() ||
-                              line->value("mod_revision", text::Json()).is_string();
-  const std::optional<std::string> key = DecodedField(*line, "key");
-  const std::optional<std::string> value = DecodedField(*line, "value");
-  if ((line->contains("lease") && !has_etcd_types) || !key || !value) {
-    return Status::Ok();
-  }
-  // An export has the value before the revisions, and etcd has it after the version.
-  const auto value_follows = [line](const char* name) {
-    return std::distance(line->begin(), line->find(name)) <
-           std::distance(line->begin(), line->find("value"));
-  };
-  const bool has_etcd_order = line->contains("mod_revision") && value_follows("version");
-  // Text such as "app/city" is valid base64 too, but seldom decodes to text.
-  constexpr std::size_t kMinSuspectBytes = 4;  // Shorter words often decode to text by chance.
-  const bool is_suspect_key =
-      key->size() >= kMinSuspectBytes &&
-      std::ranges::all_of(*key, [](char c) { return c >= ' ' && c <= '~'; });
-  const bool decodes_to_text = text::IsUtf8(*key) && !value->empty() && text::IsUtf8(*value);
-  const bool is_likely_encoded =
-      has_etcd_keys_ || is_suspect_key || decodes_to_text || !line->contains("value");
-  if ((has_etcd_types && line->contains("mod_revision")) || (has_etcd_order && is_likely_encoded) ||
-      (follows_etcd && is_suspect_key)) {
-    RewriteEtcdKey(line);
-    return Status::Ok();
-  }
-  const bool has_export_order = value_follows("key") && !value_follows("mod_revision");
-  if (line->contains("mod_revision") && !has_export_order && decodes_to_text) {
-    return Status::Usage(
-        std::string(
-            R"(this key may be text or etcd's base64; for text, add "lease":null; for base64, )") +
-        kEtcdConversion);
-  }
-  if (is_suspect_key || has_etcd_order) {
-    warnings_.insert(std::string("keys that look like base64 were read as text; to decode them, ") +
-                     kEtcdConversion);
-  }
-  return Status::Ok();
-}
-
 bool ExportReader::IsKeyMap(const text::Json& json) {
-  static constexpr const char* kFields[] = {
-      "put", "get",   "del", "delete", "txn",    "compare", "then",  "else", "key",    "value",
-      "op",  "cairn", "end", "lease",  "header", "more",    "error", "set",  "action", "message"};
-  if (!json.is_object()) {
+  static constexpr auto kReserved = std::to_array<std::string_view>(
+      {"put", "get", "del", "delete", "txn", "compare", "then", "else", "key", "value", "op",
+       "cairn", "end", "lease", "error", "set", "action", "message"});
+  if (!json.is_object() || json.empty() || IsEtcdResponse(json)) {
     return false;
   }
-  for (const auto& item : json.items()) {
-    const std::string key = text::Lower(item.key());
-    for (const char* const name : kFields) {
-      // A mistyped get or del has only one field.
-      if (key == name || (json.size() == 1 && text::EditDistance(key, name) <= 1)) {
-        return false;
-      }
-    }
-  }
-  return !json.empty();
+  return std::ranges::none_of(json.get_ref<const text::Json::object_t&>(), [](const auto& field) {
+    return std::ranges::count(kReserved, text::Lower(field.first)) > 0;
+  });
 }
 
 Status ExportReader::ListKeyMap(text::Json* json) {
   text::Json list = text::Json::array();
-  for (const auto& [key, value] : json->items()) {
-    const bool is_literal = value.is_number_integer() || value.is_boolean();
-    if (!is_literal && !text::BytesOf(value)) {
+  for (auto& [key, value] : json->get_ref<text::Json::object_t&>()) {
+    if (value.is_number_integer() || value.is_boolean()) {
+      value = {{"base64", text::Base64(text::Dump(value))}};  // 8080 is never decoded.
+    } else if (!text::BytesOf(value)) {
       return Status::Usage("the value of " + text::Quote(key) +
                            " is not text, a whole number, true or false; write it in quotes");
     }
-    list.push_back({{"key", key}, {"value", is_literal ? text::Json(text::Dump(value)) : value}});
+    list.push_back({{"key", key}, {"value", std::move(value)}});
   }
   warnings_.insert("the fields of the JSON object were read as keys and values");
   *json = std::move(list);
@@ -212,71 +96,179 @@ Status ExportReader::ListKeyMap(text::Json* json) {
 }
 
 Status ExportReader::Unwrap(text::Json* json) {
-  has_flags_ = has_flags_ && !is_in_list_;
-  is_in_list_ = json->is_array();
-  if (is_in_list_) {
-    has_flags_ = std::ranges::any_of(*json, [](const auto& one) { return one.contains("flags"); });
-    const bool is_unclear = form_ == ValueForm::kDetect && !has_flags_ && MayBeEncoded(*json);
-    return is_unclear ? Status::Usage(std::string("the values may be text or base64") + kFormAdvice)
-                      : Status::Ok();
-  }
-  // A response without keys has only its header.
-  if (!json->contains("header") ||
-      (json->contains("kvs") ? !json->at("kvs").is_array() : json->size() > 1)) {
-    return Status::Ok();
-  }
-  if (json->value("more", text::Json()) == true) {
-    warnings_.insert(R"(etcd's output is truncated ("more":true); get it again without --limit)");
-  }
-  *json = json->value("kvs", text::Json::array());
-  has_etcd_values_ = has_etcd_values_ && json->empty();
-  for (text::Json& kv : *json) {
-    if (!kv.contains("key")) {
-      return Status::Usage(R"(each element of "kvs" needs a "key")");
+  const bool is_etcd = IsEtcdResponse(*json);
+  if (is_etcd) {
+    if (JsonField(*json, "more") == true) {
+      return Status::Usage(kTruncatedList);
     }
-    RewriteEtcdKey(&kv);
+    *json = json->contains("kvs") ? std::move(json->at("kvs")) : text::Json::array();
+    const auto has_value = [](const text::Json& kv) { return !JsonField(kv, "value").is_null(); };
+    if (!json->empty() && std::none_of(json->begin(), json->end(), has_value)) {
+      return Status::Usage(kNoEtcdValues);
+    }
   }
-  return CheckValues();
+  is_in_list_ = json->is_array();
+  const bool is_consul = is_in_list_ && std::any_of(json->begin(), json->end(), IsConsulEntry);
+  list_form_ = is_etcd ? ValueForm::kEtcd : is_consul ? ValueForm::kBase64 : ValueForm::kUnknown;
+  return Status::Ok();
+}
+
+ValueForm ExportReader::FormOf(const text::Json& entry) {
+  const bool has_revisions = entry.contains("mod_revision") || entry.contains("create_revision");
+  const bool has_etcd_types = has_revisions && (JsonField(entry, "lease").is_number() ||
+                                                JsonField(entry, "mod_revision").is_string());
+  SharedForm& shared = has_revisions ? revisions_ : pairs_;
+  if (list_form_ == ValueForm::kEtcd) {
+    return list_form_;
+  }
+  if (is_in_export_ || entry.contains("slot") ||
+      (has_revisions && entry.contains("lease") && !has_etcd_types)) {
+    return ValueForm::kText;
+  }
+  if (has_etcd_types) {
+    return shared.form = ValueForm::kEtcd;
+  }
+  if (list_form_ == ValueForm::kBase64 || IsConsulEntry(entry)) {
+    pairs_.form = is_in_list_ ? pairs_.form : ValueForm::kBase64;
+    return option_ == ValueForm::kText ? option_ : ValueForm::kBase64;
+  }
+  if (option_ != ValueForm::kUnknown) {
+    return has_revisions && option_ == ValueForm::kBase64 ? ValueForm::kEtcd : option_;
+  }
+  if (shared.form == ValueForm::kUnknown) {
+    const text::Json& value = JsonField(entry, "value");
+    if (has_revisions && value.is_null()) {
+      shared.form = ValueForm::kEtcd;  // An export never omits a value.
+    } else {
+      shared.is_ambiguous =
+          (value.is_null() || IsBase64(value)) && (!has_revisions || IsBase64(entry.at("key")));
+      shared.form = shared.is_ambiguous ? ValueForm::kUnknown : ValueForm::kText;
+    }
+  }
+  return shared.form;
+}
+
+const char* ExportReader::ambiguity() const {
+  return pairs_.is_ambiguous || revisions_.is_ambiguous ? kAmbiguousEntries
+         : has_etcd_keys_ && !has_etcd_values_          ? kNoEtcdValues
+                                                        : nullptr;
+}
+
+Status ExportReader::DropConsulFields(text::Json* entry) {
+  for (const char* name : {"namespace", "partition"}) {
+    const text::Json& scope = JsonField(*entry, name);
+    if (!scope.is_null() && consul_scope_.try_emplace(name, scope).first->second != scope) {
+      return Status::Usage(std::string("the entries are from more than one ") + name +
+                           " of Consul, so their keys may collide; load each one separately");
+    }
+    entry->erase(name);
+  }
+  if (entry->value("flags", text::Json(0)) != 0) {
+    warnings_.insert("cairn does not store the flags of Consul's keys");
+  }
+  entry->erase("flags");
+  return Status::Ok();
+}
+
+Status ExportReader::RewriteAsPut(text::Json* entry) {
+  if (entry->contains("more")) {
+    return Status::Usage(kTruncatedList);
+  }
+  const ValueForm form = FormOf(*entry);
+  const bool is_consul = IsConsulEntry(*entry) && !is_in_export_;
+  if (Status status = is_consul ? DropConsulFields(entry) : Status::Ok(); !status.ok()) {
+    return status;
+  }
+  const bool has_value = !JsonField(*entry, "value").is_null();
+  // Other entries without a value may come from a read with --keys-only, and must not be emptied.
+  const bool is_folder =
+      !has_value && entry->size() == 1 + entry->count("value") &&
+      (is_in_list_ || form == ValueForm::kBase64 || option_ != ValueForm::kUnknown) &&
+      text::BytesOf(entry->at("key")).value_or("").ends_with('/');
+  if (!has_value && (is_consul || is_folder || form == ValueForm::kEtcd)) {
+    (*entry)["value"] = "";
+  }
+  if (form == ValueForm::kEtcd) {
+    has_etcd_keys_ = true;
+    has_etcd_values_ = has_etcd_values_ || has_value;
+    text::Json lease = LeaseFromEtcd(JsonField(*entry, "lease"));
+    (*entry)["lease"] = std::move(lease);
+  }
+  for (const auto& [name, is_encoded] :
+       {std::pair("key", form == ValueForm::kEtcd),
+        std::pair("value", form == ValueForm::kEtcd || form == ValueForm::kBase64)}) {
+    if (is_encoded && JsonField(*entry, name).is_string()) {
+      if (!IsBase64(entry->at(name))) {
+        return Status::Usage(std::string("the ") + name +
+                             " is not base64; encode it, or pass --values text if all are text");
+      }
+      entry->at(name) = {{"base64", std::move(entry->at(name))}};
+    }
+  }
+  DropRevisions(entry);
+  if (JsonField(*entry, "lease").is_null()) {
+    entry->erase("lease");
+  }
+  text::Json key = std::move(entry->at("key"));
+  entry->erase("key");
+  (*entry)["put"] = std::move(key);
+  return Status::Ok();
+}
+
+Status ExportReader::TakeExportFrame(const text::Json& line) {
+  if (line.contains("cairn")) {
+    Status status =
+        line.at("cairn") == 1
+            ? CheckComplete()
+            : Status::Usage("this release reads only exports of format 1; use a newer release");
+    is_in_export_ = true;
+    export_keys_ = 0;
+    return status;
+  }
+  if (line.contains("end")) {
+    return std::exchange(is_in_export_, false) && line.at("end") == export_keys_
+               ? Status::Ok()
+               : Status::Usage(
+                     "the export has lost its first line, or its count differs from its " +
+                     text::Plural(export_keys_, "key") +
+                     "; export it again, or leave out the first and the last line to load a "
+                     "part");
+  }
+  const auto id = json::ParseLease(text::BytesOf(line.at("lease")).value_or(""));
+  const text::Json& ttl = line.at("ttl");
+  if (!id || !ttl.is_number_unsigned() || ttl < api::kMinLeaseSeconds ||
+      ttl > api::kMaxLeaseSeconds) {
+    return Status::Usage(R"(a lease needs its 16 digits, and a "ttl" from 1 second to 1 year)");
+  }
+  leases_.try_emplace(*id, api::LeaseGrant{*id, ttl.get<std::uint32_t>()});
+  return Status::Ok();
 }
 
 Result<ExportReader::Kind> ExportReader::Translate(text::Json* line) {
-  if (line->contains("Key") && line->contains("ModifyIndex")) {
-    return Status::Usage(
-        R"(this is a response of Consul's HTTP API; pipe it through jq -c '.[] | {key: .Key, value: {base64: (.Value // "")}}')");
+  if (line->contains("key") && !line->contains("put")) {
+    ++export_keys_;
+    const Status status = RewriteAsPut(line);
+    return status.ok() ? Result<Kind>(Kind::kKey) : status;
   }
-  if (!is_open_ && line->contains("key") && !line->contains("op") && !line->contains("slot")) {
-    if (Status status = RewriteForeignKey(line); !status.ok()) {
-      return status;
-    }
+  if (line->contains("cairn") || (line->size() == 1 && line->contains("end")) ||
+      (line->size() == 2 && line->contains("lease") && line->contains("ttl"))) {
+    const Status status = TakeExportFrame(*line);
+    return status.ok() ? Result<Kind>(Kind::kSkipped) : status;
   }
-  if (line->contains("key") && line->contains("value") && !line->contains("put")) {
-    RewriteGetResult(line);
-    RewriteAsPut(line);
-    return Kind::kKey;
-  }
-  if (line->contains("cairn")) {
-    if (line->at("cairn") != 1) {
-      return Status::Usage("this release reads only exports of format 1; use a newer release");
-    }
-    if (Status previous = CheckComplete(); !previous.ok()) {
-      return previous;
-    }
-    is_open_ = true;
-    return Kind::kSkipped;
-  }
-  if (line->size() == 1 && line->contains("end")) {
-    is_open_ = false;
-    return Kind::kSkipped;
-  }
-  const bool is_lease = line->size() == 2 && line->contains("lease") && line->contains("ttl");
-  return is_lease ? Kind::kSkipped : Kind::kOther;
+  return Kind::kOther;
+}
+
+api::LeaseGrant* ExportReader::FindLease(api::LeaseId exported) {
+  const auto found = leases_.find(exported);
+  return found == leases_.end() ? nullptr : &found->second;
 }
 
 Status ExportReader::CheckComplete() const {
-  return is_open_ ? Status::Usage(
-                        R"(the export is incomplete: it lacks its last line, {"end":COUNT}, so )"
-                        "export or copy it again")
-                  : Status::Ok();
+  return is_in_export_
+             ? Status::Usage(
+                   R"(the export is incomplete: it lacks its last line, {"end":COUNT}, so )"
+                   "export or copy it again")
+             : Status::Ok();
 }
 
 }  // namespace cairn::cli

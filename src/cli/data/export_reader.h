@@ -1,59 +1,77 @@
 #pragma once
 // Lets `cairn batch` read the output of `cairn export`, `cairn get --json`, `etcdctl get -w json` and
-// `consul kv export`, and an object of keys and values: each key becomes a put with its value and lease.
+// `consul kv export`, and an object of keys and values: each entry becomes a put with its value and lease.
+//
+// A form is known by a field that only it has, or by --values. Other entries are text if one of them is
+// not valid base64. Until such an entry comes, they are ambiguous, and must not be stored.
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 
+#include "api/lease.h"
 #include "base/common/status.h"
 #include "base/text/json.h"
 
 namespace cairn::cli {
 
-/// The form of the value in a pair, which is an object with no fields but "key", "value" and "flags".
-enum class ValueForm : std::uint8_t { kDetect, kText, kBase64 };
+/// kBase64 has encoded values, as in Consul. kEtcd has encoded keys and values.
+enum class ValueForm : std::uint8_t { kUnknown, kText, kBase64, kEtcd };
 
 class ExportReader {
  public:
   enum class Kind : std::uint8_t {
     kOther,    ///< The line is not from an export.
-    kKey,      ///< The line was a key, and is now a put as `cairn txn` takes it.
+    kKey,      ///< The line was an entry, and is now a put as `cairn txn` takes it.
     kSkipped,  ///< The first line, a lease, or the last line.
   };
 
-  explicit ExportReader(ValueForm form = ValueForm::kDetect) : form_(form) {}
+  /// `option` is the value of --values.
+  explicit ExportReader(ValueForm option = ValueForm::kUnknown) : option_(option) {}
 
-  /// Returns true for an object of keys and values that can't be an operation, even a mistyped one.
+  /// Returns true for an object of keys and values that has no field of an operation or an error.
   [[nodiscard]] static bool IsKeyMap(const text::Json& json);
-  /// Replaces an object of keys and values by a list of pairs. Returns kUsage for an unsupported value.
+  /// Replaces an object of keys and values by a list of entries. Returns kUsage for an unsupported value.
   [[nodiscard]] Status ListKeyMap(text::Json* json);
-  /// Replaces a whole response of etcd by the list of its keys, and leaves other JSON unchanged.
-  /// Call this for each JSON value before Translate. Returns kUsage if a list's form is ambiguous.
+  /// Replaces a whole response of etcd by the list of its entries, and leaves other JSON unchanged.
+  /// Call this for each JSON value before Translate. Returns kUsage if the response is incomplete.
   [[nodiscard]] Status Unwrap(text::Json* json);
-  /// Classifies a line, and rewrites it if it is a key. Returns kUsage if the line begins an export
-  /// of a newer format, if the previous export has not ended, or if the line is ambiguous.
+  /// Classifies a line or an element of a list, and rewrites it if it is an entry.
   [[nodiscard]] Result<Kind> Translate(text::Json* line);
   /// Returns kUsage if an export has begun and its last line is missing.
   [[nodiscard]] Status CheckComplete() const;
-  /// Returns kUsage while etcd's keys have come without any value. They must not be stored yet.
-  [[nodiscard]] Status CheckValues() const;
-  [[nodiscard]] bool has_etcd_keys() const { return has_etcd_keys_; }
+  /// Returns why the translated entries must not be stored yet, or null. A later entry may settle it.
+  [[nodiscard]] const char* ambiguity() const;
+  /// Returns the duration that the export lists for this lease, and the id to use in this cluster. The
+  /// caller may replace that id. Returns null if the export does not list the lease.
+  [[nodiscard]] api::LeaseGrant* FindLease(api::LeaseId exported);
   [[nodiscard]] const std::set<std::string>& warnings() const { return warnings_; }
 
  private:
-  Status RewritePair(text::Json* line);
-  /// Rewrites a key of etcd or Consul as a key of an export.
-  Status RewriteForeignKey(text::Json* line);
-  void RewriteEtcdKey(text::Json* line);
+  /// The form of the entries that have no field to identify it.
+  struct SharedForm {
+    ValueForm form = ValueForm::kUnknown;
+    bool is_ambiguous = false;
+  };
 
-  ValueForm form_;
-  std::set<std::string> warnings_;
+  ValueForm FormOf(const text::Json& entry);
+  Status DropConsulFields(text::Json* entry);
+  Status RewriteAsPut(text::Json* entry);
+  Status TakeExportFrame(const text::Json& line);
+
+  ValueForm option_;
   bool is_in_list_ = false;
-  bool has_flags_ = false;  // A pair of this list, or an earlier line, has Consul's "flags".
+  ValueForm list_form_ = ValueForm::kUnknown;
+  SharedForm pairs_;      // Text, or Consul's entries without "flags".
+  SharedForm revisions_;  // An export's entries without "lease", or etcd's entries.
   bool has_etcd_keys_ = false;
   bool has_etcd_values_ = false;
-  bool is_open_ = false;
+  std::map<std::string, text::Json> consul_scope_;
+  bool is_in_export_ = false;
+  std::uint64_t export_keys_ = 0;
+  std::map<api::LeaseId, api::LeaseGrant> leases_;
+  std::set<std::string> warnings_;
 };
 
 }  // namespace cairn::cli

@@ -214,8 +214,10 @@ void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {
                 return RunBatch(verb.client, verb.streams, verb.json, given.value,
                                 verb.streams.err == &std::cerr && ::isatty(STDERR_FILENO) == 1);
               });
-  batch->add_option("--values", batch_words->value, "the form of the values in a JSON file")
-      ->check(CLI::IsMember({"text", "base64"}));
+  batch
+      ->add_option("--values", batch_words->value,
+                   "the form of JSON entries; with etcd, the keys are base64 too")
+      ->check(CLI::IsMember({"text", "base64", "etcd"}));
   batch->footer(
       "A line is put KEY VALUE, get KEY or del KEY, with quotes where needed, or JSON as for txn. "
       "The lines of `cairn export` put its keys back. "

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "base/system/scratch_file.h"
-#include "base/text/packed.h"
 #include "cli/offline/backup_files.h"
 #include "cli/offline/import_lines.h"
 #include "formats/bolt/format.h"
@@ -116,11 +115,7 @@ Result<ImportInput> OpenImportInput(const std::string& path, const ImportProgres
     return file.status();
   }
   backup::Source source = file->source;
-  Result<std::string> start = PeekAtStart(&source, bolt::kSignatureBytes);
-  if (start.ok() && !start->starts_with('{')) {
-    // ImportLines recognizes a tar file only if its first read has the whole header.
-    start = PeekAtStart(&source, text::kPackedSignatureBytes);
-  }
+  const Result<std::string> start = PeekAtStart(&source, bolt::kSignatureBytes);
   if (!start.ok()) {
     return start.status();
   }

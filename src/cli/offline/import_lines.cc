@@ -11,7 +11,6 @@
 #include "base/common/limits.h"
 #include "base/text/json_input.h"
 #include "base/text/mistake.h"
-#include "base/text/packed.h"
 #include "base/text/text.h"
 
 namespace cairn::offline {
@@ -20,8 +19,8 @@ namespace {
 static_assert(ImportLines::kLineBytes > 6 * (kMaxKeyBytes + kMaxValueBytes) + 1024);
 
 constexpr std::size_t kImportPieceBytes = std::size_t{64} << 10;
-/// Bytes of a line outside its strings. A line that `cairn export` prints has fewer than 100.
-constexpr std::size_t kImportSyntaxBytes = 1024;
+/// Bounds the memory for parsing a line. A line that `cairn export` prints has at most 9 values.
+constexpr std::size_t kImportLineValues = 1024;
 constexpr std::uint64_t kExportFormat = 1;
 constexpr std::string_view kExportIsCut =
     R"(the export is incomplete: it lacks its last line, {"end":COUNT}. Export or copy it again.)";
@@ -82,15 +81,6 @@ class ExportFields {
   std::string why_;
 };
 
-/// What to do with a file that begins so; empty if it may be an export.
-std::string AdviceForOtherFile(std::string_view start) {
-  if (start.starts_with("cairnbak")) {
-    return "is a backup, not an export: `cairn restore` reads it";
-  }
-  const std::string advice = text::AdviceIfPacked(start);
-  return advice.empty() ? advice : advice + ", and pipe the result into `cairn import -`";
-}
-
 }  // namespace
 
 ImportLines::ImportLines(backup::Source file, std::uint64_t bytes)
@@ -109,13 +99,8 @@ Status ImportLines::ReadPiece() {
   if (!count.ok()) {
     return count.status();
   }
-  const std::string_view piece(piece_.data(), count.value());
-  if (const std::string advice = read_bytes_ == 0 ? AdviceForOtherFile(piece) : "";
-      !advice.empty()) {
-    return Status::Usage(fmt::format("{} {}", file_.name, advice));
-  }
-  read_bytes_ += piece.size();
-  reader_.Add(piece);
+  read_bytes_ += count.value();
+  reader_.Add({piece_.data(), count.value()});
   return Status::Ok();
 }
 
@@ -135,8 +120,12 @@ Result<bool> ImportLines::Advance() {
 }
 
 Result<text::Json> ImportLines::Parse() {
+  // The parser's error message quotes each tab as eight bytes.
+  if (std::cmp_greater(std::ranges::count(line_.text, '\t'), kImportLineValues)) {
+    return Wrong(fmt::format("it has more than {} tabs; remove them", kImportLineValues));
+  }
   std::size_t wrong_at = 0;
-  Result<text::Json> parsed = text::ParseJson(line_.text, &wrong_at, kImportSyntaxBytes);
+  Result<text::Json> parsed = text::ParseJson(line_.text, &wrong_at, kImportLineValues);
   if (parsed.ok()) {
     return parsed->is_object() ? std::move(parsed)
                                : Wrong("each line of an export is one JSON object, in { }");
@@ -153,7 +142,9 @@ Result<Revision> ImportLines::Begin() {
   if (!more.ok() || !more.value()) {
     return more.ok()
                ? Status::Usage(file_.name + " is empty; name a file that `cairn export` wrote")
-               : more.status();
+               : text::WithClause(more.status(),
+                                  "an import reads what `cairn export` or `etcdctl snapshot save` "
+                                  "wrote, and `cairn restore` reads a backup");
   }
   const std::string begins = R"(an export begins with the line {"cairn":1,"revision":R})";
   const bool is_list_or_etcd =

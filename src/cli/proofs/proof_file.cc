@@ -159,7 +159,7 @@ Result<chain::Trusted> TrustForBackup(const TrustWords& words, const std::string
 }
 
 Result<std::string> ReadSignedText(const std::string& path, std::size_t most) {
-  // UTF-16 takes two bytes for one.
+  // Indentation and CR LF make the file larger than its text.
   if (std::error_code failed; std::filesystem::file_size(path, failed) > 2 * most && !failed) {
     return LargerThanAnyProof();
   }

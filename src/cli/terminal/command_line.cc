@@ -19,15 +19,6 @@ constexpr std::array<std::string_view, 3> kSpaceOnly = {"put", "get", "del"};
 
 bool IsSpace(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
 
-/// The value of a hexadecimal digit; -1 if `c` is not one.
-int HexDigit(char c) {
-  if (c >= '0' && c <= '9') {
-    return c - '0';
-  }
-  const int letter = std::tolower(static_cast<unsigned char>(c));
-  return letter >= 'a' && letter <= 'f' ? letter - 'a' + 10 : -1;
-}
-
 /// Takes arguments from the front of a text, one after the other.
 class Scanner {
  public:
@@ -138,8 +129,10 @@ class Scanner {
       rest_.remove_prefix(1);
       return Status::Ok();
     }
-    if (name == 'x' && rest_.size() >= 3 && HexDigit(rest_[1]) >= 0 && HexDigit(rest_[2]) >= 0) {
-      text->push_back(static_cast<char>(HexDigit(rest_[1]) * 16 + HexDigit(rest_[2])));
+    if (std::uint8_t byte = 0;
+        name == 'x' && rest_.size() >= 3 &&
+        std::from_chars(&rest_[1], &rest_[1] + 2, byte, 16).ptr == &rest_[1] + 2) {
+      text->push_back(static_cast<char>(byte));
       rest_.remove_prefix(3);
       return Status::Ok();
     }
@@ -235,13 +228,6 @@ Result<CommandLine> ParseCommandLine(std::string_view line, std::size_t* wrong_a
   }
   Scanner scanner(Trim(line));
   command.word = scanner.TakeUntil([](char c) { return IsSpace(c) || c == '('; });
-  for (std::size_t at = 0; at < command.word.size(); ++at) {
-    const std::string_view from = Trim(line).substr(at);
-    if (static_cast<unsigned char>(from.front()) >= 0xC0 && !text::Lookalike(from).empty()) {
-      *wrong_at = static_cast<std::size_t>(from.data() - line.data());
-      return Status::Usage(text::Lookalike(from));
-    }
-  }
   const std::string_view rest = scanner.TakeUntil([](char) { return false; });
   const std::string_view behind = Trim(rest);
   const bool space_only = std::any_of(kSpaceOnly.begin(), kSpaceOnly.end(),

@@ -5,7 +5,6 @@
 
 #include "base/common/coding.h"
 #include "base/common/limits.h"
-#include "base/text/packed.h"
 #include "base/text/text.h"
 #include "core/chain/block_format.h"
 #include "core/chain/proof.h"
@@ -73,14 +72,11 @@ Status FrameReader::ForeignBytes() {
   if (!front.ok()) {
     return front.status();
   }
-  if (const std::string advice = text::AdviceIfPacked(front.value()); !advice.empty()) {
-    return Status::Integrity(name() + " " + advice);
-  }
   const std::size_t magic = front->find(std::string(kMagic) + static_cast<char>(kFileVersion));
   return Status::Integrity(
       name() + " does not begin like a backup of cairn; " +
       (magic == std::string_view::npos
-           ? "name a file that `cairn backup` wrote"
+           ? "name a file that `cairn backup` wrote, and unpack it if it is compressed"
            : "if it begins with messages, as after `2>&1`, cut them off with `tail -c +" +
                  std::to_string(magic + 1) + "`"));
 }

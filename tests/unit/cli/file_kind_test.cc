@@ -20,10 +20,9 @@ TEST(FileKindTest, RecognizesAFileByItsFirstBytes) {
   EXPECT_EQ(kind_of(""), FileKind::kUnknown);
   EXPECT_EQ(kind_of("cairn-fork@v1\nolder "), FileKind::kEvidence);
   EXPECT_EQ(kind_of("\xef\xbb\xbf\r\n  c2sp.org/tlog-proof@v1\r\n"), FileKind::kProof);
-  EXPECT_EQ(kind_of("a warning\ncairnbak\x01"), FileKind::kBackup);
   EXPECT_EQ(kind_of("cairnbak\x01 c2sp.org/tlog-proof@v1"), FileKind::kBackup);
   EXPECT_EQ(kind_of("Xairnbak\x01 c2sp.org/tlog-proof@v1"), FileKind::kUnknown);
-  EXPECT_EQ(kind_of(R"({ "cairn": 1} {"value":"cairnbak"})"), FileKind::kExport);
+  EXPECT_EQ(kind_of(R"({ "cairn": 1} {"value":"cairnbak"})"), FileKind::kUnknown);
 }
 
 TEST(FileKindTest, DoesNotOpenAPipe) {

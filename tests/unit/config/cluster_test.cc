@@ -241,7 +241,7 @@ TEST_F(ClusterTest, AHostWithAPortOrBracketsGetsAHint) {
 TEST_F(ClusterTest, NamesTheLineThatIsNotToml) {
   const std::string error = ErrorOf("[cluster]\nname = \n");
   EXPECT_EQ(error.find(":2: invalid TOML: "), 0U) << error;
-  EXPECT_NE(ErrorOf(std::string("\x00\xff\xfe garbage", 11)).find("invalid TOML"),
+  EXPECT_NE(ErrorOf(std::string("\x00\xff\xfe garbage", 11)).find("is not UTF-8 text"),
             std::string::npos);
   EXPECT_EQ(ErrorOf("[cluster]\n[!node]\n").find(":2: invalid TOML: "), 0U);
   EXPECT_EQ(ErrorOf("[cluster]\nname = 1 \u03d7\n").find(":2: invalid TOML: "), 0U);

@@ -38,12 +38,7 @@ std::string Utf16(std::u16string_view text, bool big) {
 }
 
 TEST(LineReaderTest, EveryFormGivesTheSameLinesInPiecesOfAnySize) {
-  Lines forms = {"a ä\n\n€😀\n", "a ä\r\n\r\n€😀", "a ä\r\r€😀\r",
-                 "\ufeffa ä\r\r\n\n\ufeff€😀\r\n"};
-  for (const bool big : {false, true}) {
-    forms.push_back(Utf16(u"\ufeffa ä\r\n\r\n€😀\r\n", big));
-    forms.push_back(Utf16(u"a ä\n\n€😀", big));
-  }
+  const Lines forms = {"a ä\n\n€😀\n", "a ä\r\n\r\n€😀", "\ufeffa ä\r\r\n\n\ufeff€😀\r\n"};
   for (const std::string& form : forms) {
     for (std::size_t piece = 1; piece <= form.size(); ++piece) {
       EXPECT_EQ(Read(form, piece), (Lines{"a ä", "", "€😀"})) << form << " by " << piece;
@@ -52,18 +47,25 @@ TEST(LineReaderTest, EveryFormGivesTheSameLinesInPiecesOfAnySize) {
 }
 
 TEST(LineReaderTest, OtherBytesStayAsTheyAre) {
-  EXPECT_EQ(Read("\xff a\rb\xe9 \n", 1), Lines{"\xff a\rb\xe9 "});
+  EXPECT_EQ(Read("\xff a\tb\xe9 \n", 1), Lines{"\xff a\tb\xe9 "});
   EXPECT_EQ(Read("", 1), Lines{});
 }
 
-TEST(LineReaderTest, ALineThatCannotBeDecodedIsNamedAndNoPartOfItIsReturned) {
-  const Lines expected = {
-      "a",
-      "line 2 is not valid UTF-16, although the text begins as UTF-16; save the text as UTF-8"};
-  EXPECT_EQ(Read(Utf16(u"a\nb", false) + "c", 3), expected);
-  EXPECT_EQ(Read(Utf16(u"a\nb\xd800x\nc\n", false), 99), expected);
-  EXPECT_EQ(Read(std::string("\xff\xfe\0\0a\0\0\0", 8), 1),
-            Lines{"line 1 is UTF-32; save the text as UTF-8"});
+TEST(LineReaderTest, Utf16IsRefusedWithTheCommandThatConvertsIt) {
+  for (const bool big : {false, true}) {
+    for (const char16_t* text : {u"a\nb", u"\ufeffa\r\n", u"\ufeff\na", u"— a"}) {
+      const Lines lines = Read(Utf16(text, big), 1);
+      ASSERT_EQ(lines.size(), 1U);
+      EXPECT_NE(lines[0].find("iconv -f UTF-16 -t UTF-8"), std::string::npos) << lines[0];
+    }
+  }
+}
+
+TEST(LineReaderTest, ACarriageReturnAloneDoesNotHideLinesInAComment) {
+  for (const char* text : {"# a\rput b 1\r", "# a\rput b 1\r\n"}) {
+    EXPECT_EQ(Read(text, 3),
+              Lines{"line 1 has a CR without LF; convert the line ends with `tr '\\r' '\\n'`"});
+  }
 }
 
 TEST(LineReaderTest, ALineIsRefusedAsSoonAsItIsTooLong) {

@@ -139,21 +139,20 @@ TEST_F(ImportRowsTest, AMistakeOfFormNamesItsLine) {
   ExpectRefused(ExportOf({}) + ExportOf({}), "line 3: the file has data after");
 }
 
-TEST_F(ImportRowsTest, ALineWithManyElementsIsRefusedBeforeItIsParsed) {
+TEST_F(ImportRowsTest, ALineWithManyElementsIsRefused) {
   for (const char* element : {"0,", "[],", R"("",)", "\t"}) {
     std::string line = R"({"key":[)";
     for (int i = 0; i < 2000; ++i) {
       line += element;
     }
-    ExpectRefused(ExportOf({line + "0]}"}), "more than 1024 bytes outside its strings");
+    ExpectRefused(ExportOf({line + "0]}"}), "it has more than 1024 ");
   }
   EXPECT_TRUE(Fill(ExportOf({KeyLine("a", {{"value", std::string(2000, ',')}})})).ok());
 }
 
-TEST_F(ImportRowsTest, OtherFilesAreCalledByTheirNames) {
+TEST_F(ImportRowsTest, OtherFilesAreRefusedWithANextStep) {
   ExpectRefused("\n", "keys.jsonl is empty");
-  ExpectRefused("cairnbak\1", "`cairn restore` reads it");
-  ExpectRefused("\x1f\x8b\x08", "is compressed");
+  ExpectRefused(std::string("cairnbak\1\0", 10), "`cairn restore` reads a backup");
   ExpectRefused("key,value\na,1\n", "an export begins with");
   ExpectRefused(KeyLine("a"), "an export begins with");
   ExpectRefused(R"({"cairn":2,"since":3})", "use a newer program");
