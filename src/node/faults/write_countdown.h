@@ -20,7 +20,6 @@ class WriteCountdown {
 
   void Count(std::span<const BlockPtr> blocks);
   [[nodiscard]] bool expired() const { return seen_.size() == writes_; }
-  [[nodiscard]] std::uint32_t writes() const { return writes_; }
 
  private:
   std::uint32_t writes_;
