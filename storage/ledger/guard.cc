@@ -15,8 +15,8 @@ namespace cairn::storage {
 namespace {
 
 constexpr std::string_view kMagic = "cairngrd";
-constexpr std::uint32_t kVersion = 1;
-constexpr std::uint32_t kGatedGuardVersion = 2;
+constexpr std::uint32_t kGuardVersion = 2;
+constexpr std::uint32_t kOldestGuardVersion = 1;
 constexpr std::size_t kSlotBytes = 512;
 constexpr std::size_t kSlotDistance = 4096;
 constexpr std::size_t kMaxFileBytes = std::size_t{64} * 1024;
@@ -35,31 +35,24 @@ struct Slots {
 };
 
 std::string EncodeSlot(const GuardRecord& record) {
-  const bool gated = record.copy && record.copy->lifecycle.gated();
   Writer writer;
-  writer.Raw(kMagic).U32(gated ? kGatedGuardVersion : kVersion).U64(record.commits);
+  writer.Raw(kMagic).U32(kGuardVersion).U64(record.commits);
   WriteRegisters(writer, record.head);
   writer.Raw(Checksum(writer.bytes()));
   if (const auto& copy = record.copy) {
     writer.Digest(copy->genesis).U32(copy->node).U64(copy->incarnation).Digest(copy->tip_hash);
     writer.U8(record.at_start ? 1 : 0);
-    if (gated) {
-      WriteLifecycle(writer, copy->lifecycle);
-    }
+    WriteLifecycle(writer, copy->lifecycle);
     writer.Raw(Checksum(writer.bytes()));
   }
   std::string slot = writer.Take();
-  if (gated) {
-    slot.resize(kSlotBytes - kChecksumBytes, '\0');
-    slot += Checksum(slot);
-  }
-  slot.resize(kSlotBytes, '\0');
-  return slot;
+  slot.resize(kSlotBytes - kChecksumBytes, '\0');
+  return slot + Checksum(slot);
 }
 
 bool IsOfNewerVersion(std::string_view slot, std::uint32_t version) {
   const std::size_t checked = kSlotBytes - kChecksumBytes;
-  return version > kGatedGuardVersion && slot.size() == kSlotBytes &&
+  return version > kGuardVersion && slot.size() == kSlotBytes &&
          slot.substr(checked) == Checksum(slot.substr(0, checked));
 }
 
@@ -99,8 +92,8 @@ std::optional<GuardRecord> DecodeSlot(std::string_view slot, std::uint32_t* vers
   record.head = ReadRegisters(reader);
   const std::size_t checked = slot.size() - reader.left();
   const std::string_view checksum = reader.Raw(kChecksumBytes);
-  const bool gated = found == kGatedGuardVersion;
-  if (!reader.ok() || (found != kVersion && !gated) ||
+  const bool gated = found == kGuardVersion;
+  if (!reader.ok() || (found != kOldestGuardVersion && !gated) ||
       checksum != Checksum(slot.substr(0, checked))) {
     return std::nullopt;
   }
@@ -124,7 +117,7 @@ Result<Slots> ReadSlots(const std::string& path) {
   if (slots.newest_version != 0) {
     return Status::Usage(
         "the guard file " + path + " has format version " + std::to_string(slots.newest_version) +
-        ", and this program knows versions up to " + std::to_string(kGatedGuardVersion) +
+        ", and this program knows versions up to " + std::to_string(kGuardVersion) +
         ". Start the newer program that wrote it.");
   }
   for (const std::optional<GuardRecord>& record : slots.records) {

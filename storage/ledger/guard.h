@@ -4,17 +4,17 @@
 // trusted. A ledger that is behind its guard has forgotten (R7).
 //
 //   two slots of 512 bytes at 0 and 4096:
-//   "cairngrd" | u32 version | u64 commit counter | promised | accepted | u64 tip | u64 decided |
-//   first 8 bytes of SHA-256 over what stands before | the rest of the head | zeros
+//   "cairngrd" | u32 version=2 | u64 commit counter | promised | accepted | u64 tip | u64 decided |
+//   first 8 bytes of SHA-256 over what stands before | the rest of the head | zeros | such a checksum
 //
 //   the rest of the head   32 genesis hash | u32 node | u64 incarnation | 32 hash of the tip |
-//                          u8 1: at a start | such a checksum over all that stands before
+//                          u8 1: at a start | lifecycle (schema.h) | such a checksum over all that
+//                          stands before
 //
 // With the rest, the guard has a second copy of the ledger's head (salvage.h says when that counts).
-// Older programs write zeros there, and don't read it.
+// Its lifecycle keeps an older release out even if the ledger's head is damaged.
 //
-// Version 2 stands beside a head of version 4: the lifecycle (schema.h) follows the rest of the head,
-// before its checksum. It keeps an older program out even if the ledger's head is damaged.
+// Version 1 is only read. It lacks the lifecycle and the last checksum, and may have zeros for the rest.
 //
 // A version above 1 must keep the magic and the version in place and end its 512 bytes with such a
 // checksum, so that a flipped bit is not taken for a newer version.

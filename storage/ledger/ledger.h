@@ -154,6 +154,10 @@ class Ledger {
   /// damaged: then a salvage completes the migration.
   Status MigrateBlockFiles(const std::function<void(std::size_t done, std::size_t all)>& progress);
 
+  /// Gives the head its own column family, unless it has one, so that RocksDB never rewrites blocks.
+  /// Releases up to 0.4 can't open the result. It is durable on return; on any error the process ends.
+  void MoveHead();
+
   /// Records the era. It is durable on return; on any error the process ends. Like a repair, this does
   /// not count as a commit.
   void SetEra(const Hash& era);

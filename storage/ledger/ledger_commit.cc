@@ -265,11 +265,8 @@ void Ledger::Impl::Publish(Staged staged) {
   record = staged.record;
   // The base first: a reader that no longer sees a hole must see that its slots are pruned.
   *base = record.lifecycle.base;
-  {
-    const std::lock_guard<std::mutex> lock(holes_mutex);
-    holes = std::move(staged.holes);
-  }
-  MoveHeadIfDue();
+  const std::lock_guard<std::mutex> lock(holes_mutex);
+  holes = std::move(staged.holes);
 }
 
 void Ledger::Commit(const replica::LedgerWrite& write) {

@@ -1,7 +1,7 @@
 #pragma once
 // The implementation of the ledger: ledger_open.cc opens and judges it, ledger_commit.cc commits,
-// ledger_base.cc moves the base, ledger_migration.cc migrates block files, ledger.cc reads and checks,
-// ledger_layout.cc keeps the tables from overlapping.
+// ledger_base.cc moves the base, ledger.cc reads and checks, ledger_layout.cc keeps the tables from
+// overlapping, and storage/migration converts the layouts of older releases.
 
 #include <atomic>
 #include <map>
@@ -115,14 +115,14 @@ struct Ledger::Impl {
   [[nodiscard]] rocksdb::ColumnFamilyHandle* head_family() const {
     return (is_head_moved ? families.back() : families.front()).get();
   }
-  void MoveHeadIfDue();
   /// Returns true if a table with both the repaired blocks and `slot` would overlap many tables.
   [[nodiscard]] bool RepairsFarFrom(const replica::LedgerWrite& write, Slot slot) const;
   /// Begins a new table if the write jumps between the tip and an old hole.
   void SeparateOldRepairs(const replica::LedgerWrite& write);
   void FlushOrStop(const rocksdb::FlushOptions& options);
 
-  // ledger_migration.cc
+  // storage/migration
+  void MoveHead();
   using SlotsOfFiles = std::map<std::uint32_t, std::vector<Slot>>;
   /// Adds each slot whose record names a block file, in ascending order. Calls `tick` for every slot.
   Status FindLocations(SlotsOfFiles* files, const std::function<void()>& tick) const;

@@ -1,50 +1,11 @@
 // Keeps the tables of blocks from overlapping, so that RocksDB moves them to level 1 without a rewrite.
-//
-// A table that contains the head overlaps all later ones. So from cluster version 5 on, the head and the
-// holes have their own column family. Every ledger begins without it, also a salvaged one:
-//
-//   step                                                       after a crash
-//   1 an ordinary commit stores version 5 in head and guard    older releases refuse the ledger
-//   2 create the column family                                 it is empty, and the old head counts
-//   3 one batch moves the head and the holes, and replaces     only the new head counts
-//     the old head with a marker
-//
-// A start completes these steps. They are never undone, even if the block of step 1 is replaced.
+// The first condition for that is a head in its own column family (storage/migration/move_head.cc).
 
 #include <algorithm>
 
-#include "storage/files/rocks.h"
 #include "storage/ledger/ledger_impl.h"
 
 namespace cairn::storage {
-
-void Ledger::Impl::MoveHeadIfDue() {
-  if (is_head_moved || record.lifecycle.version < kFifthVersion) {
-    return;
-  }
-  const auto check = [this](const rocksdb::Status& status) {
-    if (!status.ok()) {
-      StopCommit(status);
-    }
-  };
-  if (families.size() == 1) {
-    refusals->StopAtWrites("could not change the format of " + path + ": ");
-    rocksdb::ColumnFamilyHandle* created = nullptr;
-    const rocksdb::ColumnFamilyDescriptor family = HeadFamily(db->GetOptions());
-    check(db->CreateColumnFamily(family.options, family.name, &created));
-    families.emplace_back(created);
-    check(db->SetOptions({{"level0_file_num_compaction_trigger", "1"}}));  // As in LedgerFamilies.
-    refusals->StopAtWrites({});
-  }
-  is_head_moved = true;
-  rocksdb::WriteBatch batch;
-  check(batch.Put(ToSlice(HeadKey()), MovedHeadMarker()));
-  if (!holes.empty()) {
-    check(batch.Delete(ToSlice(HolesKey())));
-    check(batch.Put(head_family(), ToSlice(HolesKey()), EncodeHoles(holes)));
-  }
-  SyncOrStop(&batch, record, false);
-}
 
 bool Ledger::Impl::RepairsFarFrom(const replica::LedgerWrite& write, Slot slot) const {
   if (!is_head_moved || write.repaired.empty() || write.base) {

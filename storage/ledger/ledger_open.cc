@@ -394,9 +394,6 @@ Result<std::unique_ptr<Ledger>> Ledger::Open(const std::string& directory, const
   if (!status.ok()) {
     return status;
   }
-  if (!options.read_only) {
-    impl->MoveHeadIfDue();
-  }
   if (!options.read_only && *impl->base > 0) {
     impl->Reclaim();
   }

@@ -65,19 +65,17 @@ std::string_view HeadKey() { return "h"; }
 
 std::string EncodeHead(const HeadRecord& record) {
   Writer writer;
-  writer.U8(record.lifecycle.gated() ? kGatedHeadVersion : kHeadVersion).Digest(record.genesis);
+  writer.U8(kHeadVersion).Digest(record.genesis);
   writer.U32(record.node).U64(record.incarnation).U64(record.commits);
   WriteRegisters(writer, record.head);
   writer.Digest(record.tip_hash);
-  if (record.lifecycle.gated()) {
-    WriteLifecycle(writer, record.lifecycle);
-  }
+  WriteLifecycle(writer, record.lifecycle);
   writer.Raw(Checksum(writer.bytes()));
   return writer.Take();
 }
 
 Result<HeadRecord> DecodeHead(std::string_view bytes) {
-  if (Status checked = CheckRecord("head record", bytes, kOldestHeadVersion, kGatedHeadVersion);
+  if (Status checked = CheckRecord("head record", bytes, kOldestHeadVersion, kHeadVersion);
       !checked.ok()) {
     return checked;
   }
@@ -90,7 +88,7 @@ Result<HeadRecord> DecodeHead(std::string_view bytes) {
   record.commits = reader.U64();
   record.head = ReadRegisters(reader);
   record.tip_hash = reader.Digest();
-  if (format == kGatedHeadVersion) {
+  if (format == kHeadVersion) {
     record.lifecycle = ReadLifecycle(reader);
   }
   if (Status spoken = CheckSpoken(record.lifecycle); reader.ok() && !spoken.ok()) {

@@ -9,9 +9,9 @@
 //   key      "f"                     value   the holes, if there are any
 //   key      "h"                     value   the head
 //
-//   head     u8 version=3 | 32 genesis hash | u32 node | u64 incarnation | u64 commits |
-//            registers | 32 hash of the tip | 8 checksum
-//            u8 version=4 | the same fields | lifecycle | 8 checksum
+//   head     u8 version=4 | 32 genesis hash | u32 node | u64 incarnation | u64 commits |
+//            registers | 32 hash of the tip | lifecycle | 8 checksum
+//            Versions 2 and 3 lack the lifecycle, and are only read.
 //   marker   u8 version=5 | 8 checksum
 //   lifecycle  u32 greatest cluster version seen | u64 base | 32 digest | 32 era | u64 erased
 //   holes    u8 version=1 | u32 count | count times: u64 first | u64 last | 32 hash of the last
@@ -21,14 +21,11 @@
 //   checksum the first 8 bytes of SHA-256 over everything before it. Every version has it, so that
 //            a flipped bit is not taken for another version
 //
-// The head's key sorts behind all blocks. So a table of newly written blocks, which spans from its
-// first block to the head, overlaps only the last of the older tables, and compaction never
-// rewrites old blocks. From cluster version 5 on, "f" and "h" are in the column family "head", and "h" in
-// the default column family is the marker (ledger_layout.cc).
+// The keys "f" and "h" are in the column family "head", and "h" in the default column family is the
+// marker. A ledger begins with all keys in the default column family (storage/migration/move_head.cc).
 //
-// A head has version 3 as long as its lifecycle has the default values. The batch that first writes a
-// block of a later cluster version, decided or not, also writes version 4, which older programs refuse.
-// So no program reads a block that it does not know and takes it for damage.
+// The batch that first writes a block of a later cluster version, decided or not, also records that
+// version in the head. So no release reads a block that it does not know and takes it for damage.
 //
 // The head names the hash of the tip and the node that owns the ledger. So all undecided blocks can
 // be verified from the head down, and a ledger that was copied from another node is detected.
@@ -48,10 +45,7 @@ namespace cairn::storage {
 
 inline constexpr std::uint8_t kBlockRecordVersion = 1;
 inline constexpr std::uint8_t kLocationVersion = 2;
-/// Version 2 was the same, but no block stood in a file of its own: a program that knows only that
-/// version must not take such a ledger for a damaged one.
-inline constexpr std::uint8_t kHeadVersion = 3;
-inline constexpr std::uint8_t kGatedHeadVersion = 4;
+inline constexpr std::uint8_t kHeadVersion = 4;
 inline constexpr std::uint8_t kMovedHeadVersion = 5;
 inline constexpr std::uint8_t kOldestHeadVersion = 2;
 inline constexpr std::uint8_t kHolesVersion = 1;
@@ -66,8 +60,6 @@ struct Lifecycle {
   Hash era = {};  ///< The hash of the block of the last restore or recovery; zeros: there was none.
   Slot erased = 0;  ///< For redaction: values are erased up to this slot. Always 0.
 
-  /// Whether a program of cluster version 1 must keep out.
-  [[nodiscard]] bool gated() const { return *this != Lifecycle{}; }
   friend bool operator==(const Lifecycle&, const Lifecycle&) = default;
 };
 

@@ -139,7 +139,7 @@ class Migration(Sample, ProcessTest):
         for file in block_files(self.node):
             file.unlink()
         self.node.start()
-        self.node.says("neither votes nor serves.*But first try the previous release")
+        self.node.says("neither votes nor serves.*But first try release 0.3")
         self.assertNotRegex(self.node.log(), STATE_IS_REBUILT)
         self.cluster.start()
         self.assert_migrated()
@@ -148,7 +148,7 @@ class Migration(Sample, ProcessTest):
         (base,) = self.node.data.glob("checkpoints/*")
         flip(base, 0.95)  # In the rows of the state. Any start reads the first part.
         self.node.start()
-        self.node.says("neither votes nor serves.*But first try the previous release")
+        self.node.says("neither votes nor serves.*But first try release 0.3")
         self.assertNotRegex(self.node.log(), STATE_IS_REBUILT)
         self.cluster.start()
         self.assert_migrated()

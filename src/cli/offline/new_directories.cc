@@ -126,6 +126,7 @@ Status NewDirectories::OpenLedgers() {
     if (!ledger.ok()) {
       return ledger.status();
     }
+    ledger.value()->MoveHead();
     ledgers_.emplace_back(std::move(ledger).value())->SetLogging(false);
   }
   return Status::Ok();

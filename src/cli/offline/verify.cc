@@ -20,7 +20,7 @@
 #include "storage/directory/data_directory.h"
 #include "storage/ledger/block_stream.h"
 #include "storage/ledger/ledger.h"
-#include "storage/state/placed_values.h"
+#include "storage/migration/placed_values.h"
 #include "storage/state/state.h"
 
 namespace cairn::offline {

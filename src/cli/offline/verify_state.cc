@@ -10,7 +10,7 @@
 #include "base/text/text.h"
 #include "core/kv/record.h"
 #include "core/kv/store.h"
-#include "storage/state/placed_values.h"
+#include "storage/migration/placed_values.h"
 
 namespace cairn::offline {
 namespace {

@@ -38,7 +38,7 @@ struct RecordHead {
   Revision created = 0;       ///< At which it was created (etcd: create_revision).
   std::uint64_t version = 0;  ///< Number of puts since then.
   std::uint64_t lease = 0;    ///< 0: none.
-  bool placed = false;        ///< Only in states of older releases: storage/state/placed_values.h.
+  bool placed = false;        ///< Only in old states: storage/migration/placed_values.h.
   bool separate = false;      ///< The value is stored in another row.
 
   friend bool operator==(const RecordHead&, const RecordHead&) = default;

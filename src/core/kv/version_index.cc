@@ -127,7 +127,6 @@ VersionIndex::VersionIndex(Table* table, std::size_t filter_bits) : table_(table
     Reader r(*position);
     const std::uint8_t format = r.U8();
     CAIRN_CHECK(IsFormatOfIndex(format), "the index is of this format");
-    has_places_ = format == kFormat;
     slot_ = r.U64();
     hash_ = r.Digest();
     revision_ = r.U64();
@@ -200,8 +199,7 @@ void VersionIndex::AddSome(const Block& block, const StateMachine& machine) {
   const std::size_t end = is_last ? changes.all().size() : pieces.at(pieces_).at;
   if (pieces_ == 0 || begin < end) {
     std::string of_block = pieces_ == 0 ? std::string() : table_->Get(BlockKey(slot)).value_or("");
-    has_places_ = has_places_ || machine.version() > kFirstVersion;
-    ValueFinder finder(has_places_ ? std::string_view(block.encoded) : std::string_view());
+    ValueFinder finder(block.encoded);
     for (std::size_t place = begin; place < end; ++place) {
       const Change& change = changes.all()[place];
       const Version version = AddChange(change, slot, place, PlaceOfValue(block, change, &finder));
@@ -229,7 +227,7 @@ void VersionIndex::AddSome(const Block& block, const StateMachine& machine) {
 
 void VersionIndex::SavePosition() {
   Writer w;
-  w.U8(has_places_ ? kFormat : kFormatWithoutPlaces).U64(slot_).Digest(hash_).U64(revision_);
+  w.U8(kFormat).U64(slot_).Digest(hash_).U64(revision_);
   table_->Put(kPositionKey, (pieces_ == 0 ? w : w.U32(pieces_)).bytes());
 }
 

@@ -145,8 +145,6 @@ class VersionIndex {
   Hash hash_;
   Revision revision_ = 1;
   std::uint32_t pieces_ = 0;  // of the next block that were added
-  /// Not at cluster version 1, where a node can go back to a program that reads only format 2.
-  bool has_places_ = false;
   Slot floor_ = 0;
   Stage stage_ = Stage::kSwept;
   std::string next_;  // of clearing or seeding

@@ -38,7 +38,7 @@ void PrepareBackgroundWork();
 
 /// Other if the disk has no room for a start in the data directory (which need not exist yet); the
 /// message names what is free and what is needed. A start turns the ledger's logs into tables, and
-/// every database begins new files; it may also have to migrate block files (migration.h). A node that has room for this, but less than its reserve,
+/// every database begins new files; it may also have to migrate block files. A node that has room for this, but less than its reserve,
 /// starts and serves reads (limits.h).
 [[nodiscard]] Status CheckRoom(const std::string& directory);
 

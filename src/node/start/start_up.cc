@@ -14,7 +14,6 @@
 #include "core/kv/range.h"
 #include "core/replica/transfer/startup_transfer.h"
 #include "node/peer_plan.h"
-#include "node/start/migration.h"
 #include "node/start/needs.h"
 #include "node/start/open_directory.h"
 #include "node/start/replay.h"
@@ -24,6 +23,7 @@
 #include "storage/directory/open_or_salvage.h"
 #include "storage/directory/signing_seed.h"
 #include "storage/files/files.h"
+#include "storage/migration/migration.h"
 
 namespace cairn::start {
 namespace {
@@ -33,12 +33,11 @@ using storage::DamagedPart;
 constexpr Micros kLoadProgressEvery = 2 * kSecond;
 /// The store has no running total of its keys, and a report must not delay the start.
 constexpr Micros kKeyCountTime = 10'000;
-/// The older release needs only the present values, so going back to it is safer than the usual advice for
-/// data that no node has.
+/// Release 0.3 needs only the present values, so going back to it is safer than the usual advice for data
+/// that no node has.
 constexpr char kMigrationAdvice[] =
-    ". But first try the previous release: only the migration needs all of these data, and it has "
-    "kept the state. With that release, run `cairn prune` for a damaged checkpoint, or move to a "
-    "new "
+    ". But first try release 0.3: only the migration needs all of these data, and it has kept the "
+    "state. With that release, run `cairn prune` for a damaged checkpoint, or move to a new "
     "cluster with `cairn export` and `cairn import` for lost blocks";
 
 /// True if the state's last block is the chain's block at that slot. A block that can't be read
@@ -133,7 +132,8 @@ class Start {
     if (!ledger().holes().empty()) {
       durable_.repaired.insert("blocks");
     }
-    CAIRN_RETURN_IF_ERROR(SalvageIfDamaged(MigrateLedger(&durable_, talk_.inform)));
+    CAIRN_RETURN_IF_ERROR(
+        SalvageIfDamaged(storage::MigrateLedger(durable_.directory, &ledger(), talk_.inform)));
     const Result<chain::SignerSeed> seed = storage::SigningSeedOf(durable_.directory, talk_.say);
     CAIRN_RETURN_IF_ERROR(seed.status());
     durable_.seed = seed.value();
@@ -178,6 +178,8 @@ class Start {
     } else if (StepResult migrated = MigrateState(); !IsComplete(migrated)) {
       return migrated;
     }
+    ledger()
+        .MoveHead();  // This comes after MigrateState, so that kMigrationAdvice can be followed.
     if (StateSlot() < ledger().base()) {
       return RebuildState();
     }
@@ -199,12 +201,13 @@ class Start {
     if (durable_.state == nullptr) {
       return kComplete;
     }
-    const Result<std::uint64_t> placed = FindPlacedValues(&durable_, talk_.inform);
+    const Result<std::uint64_t> placed =
+        storage::FindPlacedValues(durable_.state.get(), talk_.inform);
     CAIRN_RETURN_IF_ERROR(placed.status());
     if (placed.value() == 0) {
       return kComplete;
     }
-    CAIRN_RETURN_IF_ERROR(SalvageIfDamaged(VerifyChain(ledger(), talk_.inform)));
+    CAIRN_RETURN_IF_ERROR(SalvageIfDamaged(storage::VerifyChain(ledger(), talk_.inform)));
     const StepResult base =
         MissingIfDamaged(storage::OpenBase(path_, &ledger(), durable_.base, /*verifies=*/true));
     CAIRN_RETURN_IF_ERROR(base.status());
@@ -212,7 +215,10 @@ class Start {
       missing->advice = kMigrationAdvice;
       return missing;
     }
-    CAIRN_RETURN_IF_ERROR(BeginStateMigration(durable_.directory, placed.value(), talk_.inform));
+    const std::uint64_t space = storage::SpaceToRebuildState(durable_.directory, placed.value());
+    CAIRN_RETURN_IF_ERROR(CheckFreeSpace(path_, space, "migrating the state"));
+    talk_.inform("migrating " + durable_.directory.Sub("state") +
+                 ": it is rebuilt from the chain, with its own copy of large values");
     CAIRN_RETURN_IF_ERROR(DeleteState());
     CAIRN_RETURN_IF_ERROR(OpenState());
     return kComplete;

@@ -519,18 +519,17 @@ TEST_F(PlacedValuesOfHistoryTest, AnOldVersionIsTheSameAsInItsBlockAlsoIfItsByte
   }
 }
 
-TEST_F(HistoryTest, TheIndexKeepsTheFormatOfTheLastReleaseUntilTheClusterIsUpgraded) {
-  const auto put_two = [&](Sequence first) {
-    Add({{1, first, first, 0, Op::kPut, "a", std::string(5'000, 'a')},
-         {1, first + 1, first + 1, 0, Op::kPut, "b", std::string(5'000, 'b')}});
-    return index_.Find("a", machine_.revision()).value().value.has_value();
-  };
-  EXPECT_FALSE(put_two(1));
-  EXPECT_EQ(index_table_.Get("a").value().front(), 2);
+TEST_F(HistoryTest, AnIndexOfFormatTwoIsContinuedInFormatThree) {
+  Add({{1, 1, 1, 0, Op::kPut, "a", "short"}});
+  std::string position = index_table_.Get("a").value();
+  EXPECT_EQ(position.front(), 3);
+  position.front() = 2;
+  index_table_.Put("a", position);
   ASSERT_TRUE(VersionIndex::IsKnown(index_table_));
   EXPECT_EQ(VersionIndex(&index_table_).slot(), index_.slot());
-  Add({VersionRequest(kSecondVersion)});
-  EXPECT_TRUE(put_two(3));
+  Add({{1, 2, 2, 0, Op::kPut, "a", std::string(5'000, 'a')},
+       {1, 3, 3, 0, Op::kPut, "b", std::string(5'000, 'b')}});
+  EXPECT_TRUE(index_.Find("a", machine_.revision()).value().value.has_value());
   EXPECT_EQ(index_table_.Get("a").value().front(), 3);
 }
 

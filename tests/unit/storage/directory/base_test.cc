@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "storage/checkpoints/checkpoint_folder.h"
-#include "storage/state/placed_values.h"
+#include "storage/migration/placed_values.h"
 #include "tests/unit/storage/base_stage.h"
 #include "tests/unit/storage/older_release.h"
 
@@ -157,6 +157,13 @@ TEST_F(LoneStartAtBaseTest, AStateWithPlacedValuesStaysWhileBlocksAreMissing) {
                           EncodeHoles({{.first = 20, .last = 20, .hash = chain_[20]->hash}}));
   EXPECT_EQ(Refusal().code(), Code::kIntegrity);
   EXPECT_GT(PlacedBytes(*State::Open(path_, {}).value()), 2 * Large(10).size());
+}
+
+TEST_F(StartAtBaseTest, AStartMovesTheHeadAtAnyClusterVersion) {
+  (void)StartAt(kTip);
+  std::vector<std::string> families;
+  ASSERT_TRUE(rocksdb::DB::ListColumnFamilies({}, path_ + "/ledger", &families).ok());
+  EXPECT_EQ(families, (std::vector<std::string>{"default", "head"}));
 }
 
 TEST_F(LoneStartAtBaseTest, NoStateIsLoadedFromARottenOrMissingFile) {

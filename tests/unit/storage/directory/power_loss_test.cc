@@ -9,12 +9,9 @@
 #include <mutex>
 #include <random>
 
-#include "rocksdb/db.h"
 #include "storage/directory/identity.h"
 #include "storage/directory/open_or_salvage.h"
-#include "storage/files/db_out_ptr.h"
 #include "storage/ledger/schema.h"
-#include "storage/ledger/torn_tail.h"
 #include "tests/unit/storage/await_rocksdb.h"
 #include "tests/unit/storage/chains.h"
 #include "tests/unit/storage/forgetful_file_system.h"
@@ -93,14 +90,7 @@ class Victim {
     write.head.decided = std::max(decided, known_.head.decided);
     Commit(write);
   }
-  /// Accepts a block that raises the cluster version.
-  void Upgrade(ClusterVersion version) {
-    replica::LedgerWrite write =
-        storage::Accept(1, {chain::Seal(tip() + 1, known_.chain.back()->hash, 1000 + tip(),
-                                        {VersionRequest(version)})});
-    write.head.decided = known_.head.decided;
-    Commit(write);
-  }
+  void MoveHead() { ledger_->MoveHead(); }
   /// Takes the block as base, and waits until the space is back. Blocks above the tip are made up.
   void TakeBase(Slot slot) {
     std::vector<BlockPtr> chain = known_.chain;
@@ -190,9 +180,11 @@ class Victim {
 };
 
 /// Two starts: several leaders, replaced blocks, and enough bytes for flushes and compactions.
-void Live(Victim* victim, ClusterVersion version) {
+void Live(Victim* victim, bool moves_head) {
   victim->Start();
-  victim->Upgrade(version);
+  if (moves_head) {
+    victim->MoveHead();
+  }
   std::uint64_t round = 0;
   for (int leader = 1; leader <= 12; ++leader) {
     victim->Promise(++round);
@@ -209,30 +201,8 @@ void Live(Victim* victim, ClusterVersion version) {
   }
 }
 
-/// Reads the ledger as release 0.4 does, which knows only the default column family. Expects that it either
-/// refuses the head by its version, or finds no other column family.
-void ExpectReadableOrRefusedByOlderRelease(const std::string& ledger) {
-  const auto tails = FindTornTails(ledger);
-  ASSERT_TRUE(tails.ok());
-  const auto env = rocksdb::NewCompositeEnv(
-      std::make_shared<WithoutTornTails>(rocksdb::FileSystem::Default(), tails.value()));
-  rocksdb::Options options;
-  options.env = env.get();
-  options.max_file_opening_threads = 1;
-  std::vector<std::string> families;
-  if (!rocksdb::DB::ListColumnFamilies(options, ledger, &families).ok() || families.size() == 1) {
-    return;
-  }
-  std::unique_ptr<rocksdb::DB> db;
-  ASSERT_TRUE(rocksdb::DB::OpenForReadOnly(options, ledger, DbOutPtr(&db)).ok());
-  std::string bytes;
-  ASSERT_TRUE(db->Get({}, HeadKey(), &bytes).ok());
-  const Result<HeadRecord> head = DecodeHead(bytes);
-  EXPECT_TRUE(head.ok() ? head->lifecycle.version == kFifthVersion
-                        : head.status().code() == Code::kUsage);
-}
-
-class PowerLossTest : public ::testing::TestWithParam<ClusterVersion> {
+/// The parameter: whether the head has its own column family.
+class PowerLossTest : public ::testing::TestWithParam<bool> {
  protected:
   void Recover(const Wreck& wreck, Bytes bytes, Names names, bool guard_kept) {
     const std::string path = dir_.Sub("next");
@@ -248,9 +218,6 @@ class PowerLossTest : public ::testing::TestWithParam<ClusterVersion> {
       here[path + "/ledger/" + std::filesystem::path(file).filename().string()] = content;
     }
     Restore(here, path + "/ledger");
-    if (checks_older_release_) {
-      ExpectReadableOrRefusedByOlderRelease(path + "/ledger");
-    }
     std::string said;
     const Say say = [&said](const std::string& line) { said += line + "\n"; };
     auto directory = DataDirectory::Open(path, Genesis()->hash, "test", 1, say);
@@ -267,6 +234,7 @@ class PowerLossTest : public ::testing::TestWithParam<ClusterVersion> {
     }
     cuts_ += said.find("power loss") != std::string::npos ? 1 : 0;
     salvages_ += recovery->salvaged ? 1 : 0;
+    recovery->ledger->MoveHead();  // A start does this, and so completes an interrupted move.
     const Status reclaimed = recovery->ledger->AwaitReclaim();
     ASSERT_TRUE(reclaimed.ok()) << reclaimed.message();
     ExpectKnown(wreck, *recovery->ledger);
@@ -318,7 +286,6 @@ class PowerLossTest : public ::testing::TestWithParam<ClusterVersion> {
 
   TempDirectory dir_{MemoryDirectory()};
   std::size_t tried_ = 0;
-  bool checks_older_release_ = false;
   int cuts_ = 0;
   int salvages_ = 0;
 };
@@ -349,8 +316,10 @@ TEST_P(PowerLossTest, AtAnyStepOfPruningOrOfAnInstallTheOldBaseOrTheNewOneIsWhol
   Victim victim(dir_.Sub("victim"), 0, 0);
   for (int start = 0; start < 3; ++start) {  // Each leaves a table.
     victim.Start();
-    victim.Upgrade(GetParam());
-    for (int block = 0; block < 7; ++block) {
+    if (GetParam()) {
+      victim.MoveHead();
+    }
+    for (int block = 0; block < 8; ++block) {
       victim.Accept(1, victim.tip(), victim.tip());
     }
   }
@@ -374,19 +343,19 @@ TEST_P(PowerLossTest, AtAnyStepOfPruningOrOfAnInstallTheOldBaseOrTheNewOneIsWhol
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(Version, PowerLossTest, ::testing::Values(kFourthVersion, kFifthVersion));
+INSTANTIATE_TEST_SUITE_P(MovedHead, PowerLossTest, ::testing::Bool());
 
 using FormatPowerLossTest = PowerLossTest;
 
-TEST_F(FormatPowerLossTest, AtAnyStepOfMovingTheHeadNothingIsLostAndOlderReleasesKeepOut) {
+TEST_F(FormatPowerLossTest, AtAnyStepOfMovingTheHeadNothingIsLost) {
   std::filesystem::create_directories(dir_.Sub("victim"));
   Victim victim(dir_.Sub("victim"), 0, 0);
   victim.Start();
   victim.Accept(1, 0, 0);
   victim.Start();
   victim.Watch(1);
-  victim.Upgrade(kFifthVersion);
-  victim.Accept(2, 1, 0);  // Replaces the block that raised the version.
+  victim.MoveHead();
+  victim.Accept(2, 1, 0);
   victim.Accept(3, 1, 0);
   victim.Promise(4);  // Begins the first flush of both column families.
   AwaitRocksDb();
@@ -396,7 +365,6 @@ TEST_F(FormatPowerLossTest, AtAnyStepOfMovingTheHeadNothingIsLostAndOlderRelease
   // The moment before a sync covers the writes that precede it.
   std::erase_if(victim.wrecks(),
                 [](const Wreck& wreck) { return wreck.operation.starts_with("write "); });
-  checks_older_release_ = true;
   RecoverEach(victim, victim.wrecks());
   EXPECT_EQ(salvages_, 0) << "of " << tried_;
 }

@@ -34,14 +34,13 @@ class LedgerGateTest : public ::testing::Test {
   BlockPtr first_ = Extend(Genesis());
 };
 
-TEST_F(LedgerGateTest, TheFormatsChangeWithTheFirstNewerBlockAndStayWhenItIsReplaced) {
+TEST_F(LedgerGateTest, TheVersionRisesWithTheFirstNewerBlockAndStaysWhenItIsReplaced) {
   Open()->Commit(Accept(1, {first_, Extend(first_, std::string(kMaxValueBytesAtFirst, 'v'))}));
-  EXPECT_EQ(Formats(), (std::vector{3, 1, 1}));
-  Open()->Commit(Accept(2, {Gate(kSecondVersion)}));
   EXPECT_EQ(Formats(), (std::vector{4, 2, 2}));
+  EXPECT_EQ(Open()->version(), kFirstVersion);
+  Open()->Commit(Accept(2, {Gate(kSecondVersion)}));
   Open()->Commit(Accept(3, {Extend(first_)}));
   Open()->BeginAnew(99);
-  EXPECT_EQ(Formats(), (std::vector{4, 2, 2}));
   EXPECT_EQ(Open()->version(), kSecondVersion);
 }
 

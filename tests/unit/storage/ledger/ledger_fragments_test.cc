@@ -98,7 +98,7 @@ TEST_F(LedgerFragmentsTest, TheHeadOfTheLastCommitComesFirst) {
 TEST_F(LedgerFragmentsTest, AHeadOfAnotherFormatVersionIsNoHeadAndIsToldOf) {
   Live({chain_[1]});
   std::string head = LedgerEditor(dir_.path()).Get(HeadKey());
-  head[0] = kGatedHeadVersion + 1;
+  head[0] = kHeadVersion + 1;
   head.resize(head.size() - kChecksumBytes);
   LedgerEditor(dir_.path()).Put(HeadKey(), head + Checksum(head));
   MakeTables();

@@ -24,11 +24,6 @@ class LedgerLayoutTest : public ::testing::Test {
     ledger_ = Ledger::Open(dir_.path(), Genesis(), Ours()).value();
     AwaitRocksDb();
   }
-  void Upgrade(ClusterVersion version = kFifthVersion) {
-    chain_.push_back(
-        chain::Seal(chain_.size(), chain_.back()->hash, 1000, {VersionRequest(version)}));
-    ledger_->Commit(Decide(1, {chain_.back()}));
-  }
   /// Commits `count` blocks. About eight of them fill a table.
   void Append(int count, const std::vector<BlockPtr>& repaired = {}) {
     for (int i = 0; i < count; ++i) {
@@ -70,9 +65,9 @@ class LedgerLayoutTest : public ::testing::Test {
     LedgerEditor(dir_.path()).Put(HolesKey(), EncodeHoles({{first, last, chain_[last]->hash}}));
     Restart();
   }
-  /// Cuts the manifest to ever fewer bytes, beside a guard that a power loss has set back to the upgrade.
+  /// Cuts the manifest to ever fewer bytes, beside a guard that a power loss has set back to the move of the head.
   void ExpectNoCutRevivesAnOldHead(int blocks) {
-    Upgrade();
+    ledger_->MoveHead();
     const std::string guard = ReadFile(dir_.Sub("guard"));
     Append(blocks);
     const replica::LedgerHead newest = ledger_->head();
@@ -89,6 +84,7 @@ class LedgerLayoutTest : public ::testing::Test {
     }
     ASSERT_TRUE(Salvage(dir_.path(), Genesis(), Ours(), [](const std::string&) {}).ok());
     Restart();
+    ledger_->MoveHead();
     EXPECT_EQ(ledger_->head(), newest);
     EXPECT_EQ(CountFamilies(), 2U);
   }
@@ -101,7 +97,7 @@ class LedgerLayoutTest : public ::testing::Test {
 };
 
 TEST_F(LedgerLayoutTest, ANewLedgerDoesNotRewriteBlocks) {
-  Upgrade();
+  ledger_->MoveHead();
   Append(12);
   ExpectNextBlockStaysInItsFirstTable();
   Restart();
@@ -109,19 +105,18 @@ TEST_F(LedgerLayoutTest, ANewLedgerDoesNotRewriteBlocks) {
 }
 
 TEST_F(LedgerLayoutTest, AnUpgradedLedgerDoesNotRewriteBlocks) {
-  Upgrade(kFourthVersion);
   Append(50);
   ledger_.reset();
   LedgerEditor(dir_.path()).Compact();  // As in release 0.4, one table has blocks and the head.
   Restart();
   EXPECT_EQ(CountFamilies(), 1U);
-  Upgrade();
+  ledger_->MoveHead();
   Append(12);
   ExpectNextBlockStaysInItsFirstTable();
 }
 
 TEST_F(LedgerLayoutTest, TheRepairOfAnOldHoleDoesNotRewriteLaterBlocks) {
-  Upgrade();
+  ledger_->MoveHead();
   Append(100);
   const std::vector<std::string> tables = TablesOf(30, 80);
   for (const bool with_new_block : {false, true}) {
@@ -146,24 +141,13 @@ TEST_F(LedgerLayoutTest, TheRepairOfAnOldHoleDoesNotRewriteLaterBlocks) {
 TEST_F(LedgerLayoutTest, TheHolesMoveWithTheHead) {
   Append(5);
   MakeHole(2, 3);
-  Upgrade();
+  ledger_->MoveHead();
   Restart();
   EXPECT_EQ(ledger_->holes(), (std::vector<replica::Hole>{{2, 3, chain_[3]->hash}}));
 }
 
-TEST_F(LedgerLayoutTest, AnInstalledBaseMovesTheHead) {
-  replica::LedgerWrite write = Decide(1, {Chain(9).back()});
-  write.base = {write.blocks[0], write.blocks[0]->hash, kFifthVersion};
-  write.blocks.clear();
-  ledger_->Commit(write);
-  EXPECT_EQ(CountFamilies(), 2U);
-  Restart();
-  EXPECT_EQ(ledger_->base(), 9U);
-  EXPECT_TRUE(ledger_->AwaitReclaim().ok());
-}
-
 TEST_F(LedgerLayoutTest, NeitherColumnFamilyKeepsOldLogs) {
-  Upgrade();
+  ledger_->MoveHead();
   Append(30);
   EXPECT_EQ(ListFiles(path_, ".log")->size(), 1U);
   for (std::uint64_t round = 2; round < 1000; ++round) {

@@ -37,8 +37,8 @@ TEST(SchemaTest, TheBytesOfAHeadNeverChange) {
   record.commits = 2;
   record.head.tip = 1;
   const std::string bytes = EncodeHead(record);
-  ASSERT_EQ(bytes.size(), 1U + 32 + 4 + 8 + 8 + 20 + 20 + 8 + 8 + 32 + 8);
-  EXPECT_EQ(bytes[0], 3);
+  ASSERT_EQ(bytes.size(), 1U + 32 + 4 + 8 + 8 + 20 + 20 + 8 + 8 + 32 + (4 + 8 + 32 + 32 + 8) + 8);
+  EXPECT_EQ(bytes[0], 4);
   EXPECT_EQ(bytes[45], 2);
   EXPECT_EQ(bytes[93], 1);
 }
@@ -64,6 +64,13 @@ std::string OfVersion(std::string record, char version) {
   return record + Checksum(record);
 }
 
+TEST(SchemaTest, HeadsWithoutALifecycleAreRead) {
+  std::string old = EncodeHead(SampleHead());
+  old.resize(1 + 32 + 4 + 8 + 8 + 20 + 20 + 8 + 8 + 32 + kChecksumBytes);
+  EXPECT_EQ(DecodeHead(OfVersion(old, 2)).value(), SampleHead());
+  EXPECT_EQ(DecodeHead(OfVersion(old, 3)).value(), SampleHead());
+}
+
 TEST(SchemaTest, OtherVersionsAreRefusedWithBoth) {
   const Status newer = DecodeHead(OfVersion(EncodeHead(SampleHead()), 9)).status();
   EXPECT_EQ(newer.message(),
@@ -71,7 +78,6 @@ TEST(SchemaTest, OtherVersionsAreRefusedWithBoth) {
   EXPECT_EQ(newer.code(), Code::kUsage);
   EXPECT_EQ(DecodeHead(OfVersion(EncodeHead(SampleHead()), 1)).status().message(),
             "the head record has format version 1, and this program knows only versions 2 to 4");
-  EXPECT_EQ(DecodeHead(OfVersion(EncodeHead(SampleHead()), 2)).value(), SampleHead());
   EXPECT_EQ(DecodeHoles(OfVersion(EncodeHoles({}), 2)).status().code(), Code::kUsage);
   EXPECT_EQ(DecodeBlockRecord(std::string(1, 2) + Genesis()->encoded, 0).status().message(),
             "the block record has format version 2, and this program knows versions up to 1");

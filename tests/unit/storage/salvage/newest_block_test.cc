@@ -66,10 +66,6 @@ class NewestBlockTest : public ::testing::Test {
     const auto [file, at] = Needle();
     FlipBit(file, at + behind_the_needle);
   }
-  void Upgrade() {
-    chain_.push_back(chain::Seal(1, Genesis()->hash, 1000, {VersionRequest(kFifthVersion)}));
-    opened_.ledger->Commit(Accept(1, {chain_.back()}));
-  }
   void RotTheTableOfTheHead() {
     Stop();
     for (const auto& entry : fs::directory_iterator(path_ + "/ledger")) {
@@ -194,14 +190,14 @@ TEST_F(NewestBlockTest, InATableWithoutAGuardOfThatStartTheNodeForgets) {
 }
 
 TEST_F(NewestBlockTest, WithTwoColumnFamiliesARottenLogRecordIsAHole) {
-  Upgrade();
+  opened_.ledger->MoveHead();
   AddSome();
   Rot();
   ExpectHole();
 }
 
 TEST_F(NewestBlockTest, TheGuardOfTheStartReplacesARottenTableOfTheHeadFamily) {
-  Upgrade();
+  opened_.ledger->MoveHead();
   AddSome();
   Start();
   RotTheTableOfTheHead();
@@ -212,7 +208,7 @@ TEST_F(NewestBlockTest, TheGuardOfTheStartReplacesARottenTableOfTheHeadFamily) {
 }
 
 TEST_F(NewestBlockTest, AnOlderGuardDoesNotReplaceARottenTableOfTheHeadFamily) {
-  Upgrade();
+  opened_.ledger->MoveHead();
   const std::string guard = ReadFile(GuardPath());
   AddSome();
   Start();

@@ -33,10 +33,13 @@ std::string Noise(std::size_t bytes, std::uint32_t seed) {
 /// The directory of a stopped node, and what the node knew.
 class StoppedNode {
  public:
-  StoppedNode(std::string path, Slot its_base, ClusterVersion version)
+  StoppedNode(std::string path, Slot its_base, bool moves_head)
       : base(its_base), path_(std::move(path)) {
-    Life([this, version](Ledger* ledger) {
-      chain.push_back(chain::Seal(1, Genesis()->hash, 1000, {VersionRequest(version)}));
+    Life([this, moves_head](Ledger* ledger) {
+      if (moves_head) {
+        ledger->MoveHead();
+      }
+      chain.push_back(chain::Seal(1, Genesis()->hash, 1000, {VersionRequest(kFifthVersion)}));
       ledger->Commit(Accept(1, {chain.back()}));
       for (Slot slot = 2; slot <= 150; ++slot) {
         Extend(ledger, 1, slot);
@@ -137,7 +140,8 @@ std::vector<Damage> AllDamages(const std::string& root) {
   return all;
 }
 
-class RotTest : public ::testing::TestWithParam<std::pair<Slot, ClusterVersion>> {
+/// The parameter: the base, and whether the head has its own column family.
+class RotTest : public ::testing::TestWithParam<std::pair<Slot, bool>> {
  protected:
   enum class Outcome { kUnharmed, kHoles, kForgot };
 
@@ -306,10 +310,8 @@ TEST_P(RotTest, WhateverRotsTheNodeIsUnharmedOrKnowsItsHolesOrIsSomebodyNew) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Base, RotTest,
-                         ::testing::Values(std::pair(0, kThirdVersion),
-                                           std::pair(90, kThirdVersion),
-
-                                           std::pair(90, kFifthVersion)));
+                         ::testing::Values(std::pair(0, false), std::pair(90, false),
+                                           std::pair(90, true)));
 
 }  // namespace
 }  // namespace cairn::storage

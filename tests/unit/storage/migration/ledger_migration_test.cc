@@ -108,12 +108,6 @@ TEST_F(LedgerMigrationTest, AReadOnlyLedgerReadsTheBlockFiles) {
   EXPECT_TRUE(std::filesystem::exists(File(1)));
 }
 
-TEST_F(LedgerMigrationTest, MigratesAgainAfterTheOlderReleaseHasRun) {
-  ExpectMigrated(path_);
-  MoveToBlockFile(path_, 1, {kLastSlot});
-  ExpectMigrated(path_);
-}
-
 TEST_F(LedgerMigrationTest, ARottenBlockBecomesAHoleAndItsFileGoesToQuarantine) {
   FlipBit(File(2), 50'000);
   ExpectHoleAt(21);

@@ -1,4 +1,4 @@
-#include "storage/state/placed_values.h"
+#include "storage/migration/placed_values.h"
 
 #include "base/common/coding.h"
 #include "core/kv/record.h"

@@ -1,4 +1,4 @@
-// Moves the blocks of an older release's block files (block_files.h) into RocksDB, one file at a time:
+// Moves the blocks of an older release's block files into RocksDB, one file at a time:
 //
 //   step                                      after a crash
 //   1 verify and write the file's blocks      the records still name the file; the next start repeats it
@@ -7,7 +7,7 @@
 //   4 compact the slots that were rewritten   RocksDB compacts them later
 //
 // The writes bypass the log, because the file stays until the table is durable. They also leave out the
-// head: with it, each table would overlap all later blocks, and step 4 would rewrite them (schema.h).
+// head: with it, each table would overlap all later blocks, and step 4 would rewrite them.
 
 #include <algorithm>
 #include <charconv>

@@ -4,7 +4,7 @@
 //
 //   location  u32 length | u32 offset in the encoded block | u64 XXH3 of the value
 //
-// Such a state must not be served. A start rebuilds it (node/start/migration.h), and verify compares it.
+// Such a state must not be served. A start rebuilds it (migration.h), and verify compares it.
 
 #include <cstdint>
 #include <functional>

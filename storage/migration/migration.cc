@@ -1,0 +1,89 @@
+#include "storage/migration/migration.h"
+
+#include <algorithm>
+
+#include "base/common/limits.h"
+#include "base/system/clock.h"
+#include "core/kv/table_rows.h"
+#include "storage/checkpoints/checkpoint_folder.h"
+#include "storage/files/files.h"
+#include "storage/migration/placed_values.h"
+
+namespace cairn::storage {
+namespace {
+
+constexpr Micros kProgressInterval = 2 * kSecond;
+
+/// Returns true if the next line of progress is due, and then sets the time of the line after it.
+bool IsProgressDue(Micros* due) {
+  const Micros now = system::MonotonicNow();
+  if (now < *due) {
+    return false;
+  }
+  *due = now + kProgressInterval;
+  return true;
+}
+
+}  // namespace
+
+Status MigrateLedger(const DataDirectory& directory, Ledger* ledger, const Say& log) {
+  Micros due = 0;
+  return ledger->MigrateBlockFiles([&](std::size_t done, std::size_t all) {
+    if (IsProgressDue(&due) || done == all) {
+      log("migrating the block files in " + directory.Sub("ledger") +
+          " into RocksDB: " + std::to_string(done) + " of " + std::to_string(all) + " done");
+    }
+  });
+}
+
+Result<std::uint64_t> FindPlacedValues(State* state, const Say& log) {
+  Micros due = system::MonotonicNow() + kProgressInterval;
+  std::uint64_t keys = 0;
+  const std::uint64_t bytes = PlacedBytes(*state, [&] {
+    ++keys;
+    if (IsProgressDue(&due)) {
+      log("checking whether the state has all its values: " + std::to_string(keys) + " keys read");
+    }
+  });
+  std::string position = state->Get(kv::kPositionRow).value_or("");
+  if (bytes == 0 && position.starts_with(kv::kTableVersionWithPlaces)) {
+    position.front() = kv::kTableVersion;
+    state->Put(kv::kPositionRow, position);
+    if (Status flushed = state->Flush(); !flushed.ok()) {
+      return flushed;
+    }
+  }
+  return bytes;
+}
+
+Status VerifyChain(const Ledger& ledger, const Say& log) {
+  constexpr Slot kBlocksPerStep = 256;
+  const Slot base = ledger.base();
+  const Slot tip = ledger.head().tip;
+  Micros due = system::MonotonicNow() + kProgressInterval;
+  std::optional<Hash> hash;
+  for (Slot last = tip; last > base;) {
+    const Slot first = last - std::min(last - base, kBlocksPerStep) + 1;
+    const Ledger::Checked checked = ledger.Check(first, last, hash);
+    if (checked.highest_bad) {
+      return checked.problem;
+    }
+    hash = checked.below;
+    last = first - 1;
+    if (IsProgressDue(&due)) {
+      log("verifying the chain before the state is rebuilt: " + std::to_string(tip - last) +
+          " of " + std::to_string(tip - base) + " blocks");
+    }
+  }
+  return Status::Ok();
+}
+
+std::uint64_t SpaceToRebuildState(const DataDirectory& directory, std::uint64_t placed_bytes) {
+  // The replay also writes values that later blocks replace. RocksDB keeps up to twice as much of this
+  // garbage as of live values (PartToCollect), but there is no more of it than the chain has.
+  const std::uint64_t chain_bytes =
+      BytesOfFiles(directory.Sub("ledger")) + BytesOfFiles(CheckpointFolder(directory.path()));
+  return std::clamp(chain_bytes, placed_bytes, 3 * placed_bytes + kDiskReserveBytes);
+}
+
+}  // namespace cairn::storage
