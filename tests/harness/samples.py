@@ -37,3 +37,15 @@ def fields_of(then, now):
     if isinstance(then, list) and isinstance(now, list) and len(then) == len(now):
         return [fields_of(*pair) for pair in zip(then, now)]
     return now
+
+
+def outcome_of(cluster, slot, *trust):
+    """Returns the outcome that the nodes sign for the only request of this block."""
+    path = cluster.directory / "outcome.proof"
+    made = cluster.cairn("receipt", str(slot), "-o", path, *trust)
+    assert made.code == 0, made
+    key = cluster.cairn("key").text.strip()
+    done = cluster.cairn("prove", "verify", path, "--cluster-key", key, "--json", *trust)
+    assert done.code == 0, done
+    path.unlink()
+    return done.json["outcome"]

@@ -6,11 +6,17 @@ import tarfile
 
 from harness.case import ProcessTest, steady_leader
 from harness.cluster import run_cairn, wait_until
-from harness.samples import SAMPLES, fields_of, unpack
+from harness.samples import SAMPLES, extract, fields_of, outcome_of, unpack
 
 ARCHIVES = sorted(SAMPLES.glob("*.tar.xz"))
 CLUSTERS = sorted(SAMPLES.glob("clusters/*.xz"))
 IN_TODAYS_FORMAT = "ed3ff7d.tar.xz"
+
+
+def await_version_5(cluster):
+    """The first leader raises a lower version without being asked."""
+    wait_until("all nodes are at cluster version 5",
+               lambda: {node["cluster_version"] for node in cluster.status()["nodes"]} == {5})
 
 
 class Upgrade(ProcessTest):
@@ -26,7 +32,7 @@ class Upgrade(ProcessTest):
                 self.assertEqual("has the format of an older release" in verified.err,
                                  archive.name != IN_TODAYS_FORMAT, verified)
                 cluster.start()
-                cluster.leader()
+                await_version_5(cluster)
                 self.assertEqual(cluster.get("key1"), b"new value")
                 self.assertEqual(cluster.cairn("get", "key2").code, 3)
                 self.assertTrue(cluster.get("key8").startswith(b"value 8"))
@@ -51,6 +57,7 @@ class Upgrade(ProcessTest):
                 cluster.verify_all()
                 cluster.start()
                 steady_leader(cluster)
+                await_version_5(cluster)
                 self.check_answers(cluster, recorded)
                 self.check_leases(cluster, recorded)
                 self.check_keys(cluster)
@@ -80,6 +87,9 @@ class Upgrade(ProcessTest):
             cluster.start()
             steady_leader(cluster)
             self.check_answers(cluster, recorded)
+            cluster.put("restored", "yes")
+            await_version_5(cluster)
+            cluster.kill()
             restored += 1
         self.assertGreater(restored, 0)
 
@@ -128,7 +138,6 @@ class Upgrade(ProcessTest):
         """The nodes agree on the digest of what an older version has stored, and start from it."""
         entries = self.ok(cluster, "get", "", "--prefix", "--json").lines
         steady_leader(cluster)
-        self.ok(cluster, "upgrade")
         base = self.ok(cluster, "prune", "--yes", "--json").json["base"]
         wait_until("all nodes have the base",
                    lambda: {node["base"] for node in cluster.status()["nodes"]} == {base})
@@ -167,3 +176,102 @@ class Upgrade(ProcessTest):
         self.assert_proves(cluster.directory / "new.proof", recorded)
         cluster.start(1)
         cluster.settle()
+
+
+class RulesOfVersion1(ProcessTest):
+    """A replay of old blocks must give the outcomes, revisions and digest that 0.6.0 recorded."""
+
+    def setUp(self):
+        self.cluster = self.make_cluster(1, name="upgrade")
+        self.sample, self.data = self.cluster.directory, self.cluster[1].data
+        self.recorded = extract(SAMPLES / "rules/version-1.tar.xz", self.sample)
+
+    def start_on(self, name, without=()):
+        """`cairn verify` compares each row of the stored state with a replay."""
+        (self.sample / name).rename(self.data)
+        self.cluster.verify_all()
+        for folder in without:
+            shutil.rmtree(self.data / folder)
+        self.cluster.start()
+        self.cluster.leader()
+
+    def restore(self, *words):
+        """Returns the options that accept the restore."""
+        out = self.sample / "restored"
+        done = self.cluster.cairn("restore", *words, "--out", out)
+        self.assertEqual(done.code, 0, done)
+        self.cluster.take_directories(out)
+        self.cluster.start()
+        self.cluster.leader()
+        return re.search(r"--accept-recovery \d+:[0-9a-f]+", done.text + done.err)[0].split()
+
+    def assert_keys(self):
+        count, *answers = (each for each in self.recorded["answers"] if each["words"][0] == "get")
+        self.assertEqual(self.cluster.cairn(*count["words"], "--json").json["count"],
+                         count["lines"][0]["count"])
+        self.assert_answers(answers)
+
+    def assert_answers(self, answers):
+        for answer in answers:
+            lines = self.cluster.cairn(*answer["words"], "--json").lines
+            self.assertEqual(fields_of(answer["lines"], lines), answer["lines"], answer["words"])
+
+    def assert_history(self, *trust):
+        self.assert_answers(each for each in self.recorded["answers"]
+                            if each["words"][0] == "history")
+        for name, then in self.recorded["outcomes"].items():
+            now = outcome_of(self.cluster, then["slot"], *trust)
+            self.assertEqual(fields_of(then["outcome"], now), then["outcome"], name)
+
+    def assert_takes_a_write_under_present_rules(self):
+        """Version 1 would refuse this transaction, which deletes more than 4,096 keys."""
+        await_version_5(self.cluster)
+        done = self.cluster.cairn("txn", stdin=b'{"then": [{"del": "held/", "prefix": true}]}')
+        self.assertEqual(done.code, 0, done)
+        self.assertIsNone(self.cluster.get("held/extra"))
+        self.assertEqual(self.cluster.stop(), [0])
+        self.cluster.verify_all()
+        self.assertEqual(list(self.data.glob("quarantine/*")), [])
+
+    def test_the_stored_state_has_the_recorded_outcomes(self):
+        self.start_on("version-1")
+        self.assert_keys()
+        self.assert_history()
+        self.assert_takes_a_write_under_present_rules()
+
+    def test_a_rebuilt_state_has_the_recorded_outcomes(self):
+        self.start_on("version-1", without=("state", "versions"))
+        self.assert_keys()
+        self.assert_history()
+        self.assert_takes_a_write_under_present_rules()
+
+    def test_a_restored_backup_has_the_recorded_outcomes(self):
+        trust = self.restore(self.sample / "version-1.cairn")
+        self.assert_keys()
+        self.assert_history(*trust)
+        self.assert_takes_a_write_under_present_rules()
+
+    def test_a_restored_archive_has_the_recorded_outcomes(self):
+        """The restore ends before the block that raised the version."""
+        trust = self.restore(self.sample / "archive", self.sample / "pruned.cairn",
+                             "--at", str(self.recorded["prune"]["slot"] - 2))
+        self.assert_keys()
+        self.assert_history(*trust)
+        self.assert_takes_a_write_under_present_rules()
+
+    def test_a_replay_writes_the_checkpoint_with_the_recorded_digest(self):
+        """This directory has no state. Its last block is undecided, and orders the checkpoint."""
+        self.start_on("ordered")
+        prune = self.recorded["prune"]
+        wait_until("the node has pruned",
+                   lambda: self.cluster.status()["nodes"][0]["base"] == prune["slot"])
+        self.assertEqual([request["value"]["digest"] for block in self.cluster.chain(1)
+                          for request in block["requests"] if request["op"] == "prune"],
+                         [prune["digest"]])
+        self.assert_keys()
+        self.assert_takes_a_write_under_present_rules()
+
+    def test_the_pruned_directory_starts_from_its_checkpoint(self):
+        self.start_on("pruned", without=("state",))
+        self.assert_keys()
+        self.assert_takes_a_write_under_present_rules()
