@@ -23,9 +23,6 @@ import re
 import subprocess
 import sys
 
-sys.dont_write_bytecode = True
-import lint  # noqa: E402
-
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 # Older versions also match all code in system headers, which takes six times as long.
 PROGRAM = "clang-tidy-22"
@@ -70,12 +67,16 @@ def sources_in(build):
 
 def new_tests() -> list[dict[str, str]]:
     """Returns an entry for each C++ file that was added to tests/ after TESTS_BASE."""
-    if not (ROOT / ".git").exists():
-        print("clang-tidy: NO TEST CHECKED: new tests can be found only with git's history")
-        return []
-    names = lint.new_files(ROOT, lint.oldest_known(ROOT, TESTS_BASE))
-    return [{"file": str(ROOT / name), "command": ""} for name in names
-            if name.startswith("tests/") and name.endswith((".cc", ".h"))]
+    names = []
+    for words in (["diff", "--name-only", "--find-renames", "-l0", "--diff-filter=A", TESTS_BASE],
+                  ["ls-files", "--others", "--exclude-standard"]):
+        run = subprocess.run(["git", *words, "--", "tests/*.cc", "tests/*.h"], cwd=ROOT,
+                             capture_output=True, text=True, check=False)
+        if run.returncode != 0:
+            print(f"clang-tidy: NO TEST CHECKED: that needs git's history back to {TESTS_BASE}")
+            return []
+        names += run.stdout.splitlines()
+    return [{"file": str(ROOT / name), "command": ""} for name in names]
 
 
 def join(folder, entries, flags, count):
@@ -115,8 +116,8 @@ def join(folder, entries, flags, count):
 
 
 def check(folder, entry, tests):
-    # A joined source includes others by design.
-    checks = "--checks=-bugprone-suspicious-include"
+    # A joined source includes others by design. GoogleTest joins names with underscores.
+    checks = "--checks=-bugprone-suspicious-include,google-readability-avoid-underscore-in-googletest-name"
     # The exempt headers of tests report nothing.
     shown = "|".join([re.escape(str(ROOT)) + "/(src|storage)/", *map(re.escape, tests)])
     command = [PROGRAM, "--quiet", checks, f"--header-filter=^({shown})", "-p", str(folder),

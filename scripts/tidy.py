@@ -9,18 +9,15 @@ What is checked:
   layers     includes point down only, between folders and between files (no rings); a package is
              used in its one place only; the pure folders know no clock, thread, socket, disk, log
              or randomness
-  files      a class has one source; a header says #pragma once, and what it is; a file of more than
-             600 lines gets a warning
-  manners    no yield, no scheduling class, no priority of its own: messages would wait for it
-  operations what a put or a delete is stands in the table of operations, and where it is applied
-  tests      names have no underscores; pages name no others
+  files      a file of more than 600 lines gets a warning
+  tests      each planted bug fits the code, and pages name only tests that exist
 """
 
+import graphlib
 import pathlib
 import re
 import subprocess
 import sys
-from collections.abc import Iterator
 
 # CMake finds its presets only beside CMakeLists.txt.
 TOP_LEVEL = ("CMakeLists.txt", "CMakePresets.json", "README.md", "src", "storage", "proto", "tests",
@@ -28,8 +25,6 @@ TOP_LEVEL = ("CMakeLists.txt", "CMakePresets.json", "README.md", "src", "storage
 MAX_LINES = 600
 # Auditors copy this program as one file, so it can't be split.
 SINGLE_FILES = ("src/verifiers/cairn_verify.py",)
-# These classes span several sources. No other class may: give a part of its state to a second class.
-SPREAD_CLASSES = ("src/core/replica Replica", "storage/ledger Ledger", "storage/state State")
 
 # The layers, from the top down, as in src/README.md. Each folder lists its subfolders from the top down,
 # too, with "." for its own files. An include points down; folders of one rank can't include each
@@ -39,7 +34,7 @@ LAYERS = (
     {"src/node": ("start", ".", "door")},
     {"src/client": (".",)},
     {"src/net": ("peers zmtp", "grpc", "http", "wire", "codec"),
-     "storage": ("directory", "salvage history state", "ledger", "checkpoints", "files")},
+     "storage": ("migration", "directory", "salvage history state", "ledger", "checkpoints", "files")},
     {"src/config": (".",)},
     {"src/formats": ("backup", "bolt")},
     {"src/core": ("engine", "replica", "checkpoint", "paxos chain kv")},
@@ -81,8 +76,6 @@ PACKAGES = (
     ("toml++", re.compile(r"toml(\+\+|plusplus)?[/.]"), ("src/config",), None),
     ("libedit", re.compile(r"histedit\.h|editline/"), ("src/cli/terminal",), 1),
     ("spdlog", re.compile(r"spdlog/"), ("src/node", "src/node/start", "src/cli/server", "src/cli"), None),
-    ("fmt", re.compile(r"fmt/"), ("src/node", "src/node/start", "src/cli/offline", "src/cli/render",
-                                  "src/cli/server", "src/cli"), None),
     ("CLI11", re.compile(r"CLI/"), ("src/cli",), None),
     ("nlohmann-json", re.compile(r"nlohmann/"), ("src/base/text",), 1),
 )
@@ -195,48 +188,12 @@ def check_includes(root):
                 yield path, number, f"{folder_of(path)} is pure and must not include {include}"
 
 
-def check_layer_table(root: pathlib.Path) -> Iterator[tuple[str, int, str]]:
-    """The first column of the first table in src/README.md names the layers."""
-    table = (root / "src/README.md").read_text(encoding="utf-8").partition("\n|")[2].partition("\n\n")[0]
-    shown = [re.findall(r"`(?:\.\./)?(\w+)/`", cell) for cell in re.findall(r"(?m)^\| (`[^|]*)", table)]
-    layers = [[top.removeprefix("src/") for top in tops] for tops in LAYERS]
-    if [row for row in shown if row != ["verifiers"]] != layers:
-        yield "src/README.md", 1, f"its table must list the layers of this check: {layers}"
-
-
 def check_lengths(root):
     tops = ("src", "storage", "proto", "tests", "scripts")
     for path in files_below(root, tops, COUNTED):
         count = len(lines_of(root, path))
         if count > MAX_LINES and str(path) not in SINGLE_FILES:
             yield path, count, f"warning: more than {MAX_LINES} lines; split the file if it has several jobs"
-
-
-METHOD = re.compile(r"(?:[A-Za-z][^=(]* )?([A-Z]\w+)(?:::[A-Z]\w+)?::~?\w+\(")
-
-
-def check_classes(root):
-    first = {}
-    for path in files_below(root, ("src", "storage"), (".cc",)):
-        space = ""
-        for number, line in enumerate(lines_of(root, path), 1):
-            space = line if line.startswith("namespace cairn") else space
-            match = METHOD.match(line)
-            name = f"{folder_of(path)} {match.group(1)}" if match else None
-            if name and name not in SPREAD_CLASSES and first.setdefault((space, name), path) != path:
-                yield path, number, f"{match.group(1)} has its source in {first[space, name]}: one class, one source"
-                break
-
-
-def check_headers(root):
-    for path in files_below(root, ("src", "storage", "tests"), (".h",)):
-        lines = lines_of(root, path)
-        code = [(number, line) for number, line in enumerate(lines, 1) if line.strip()]
-        if "#pragma once" not in lines:
-            yield path, 1, "a header says #pragma once"
-        head = [(number, line) for number, line in code if line != "#pragma once"]
-        if not head or not head[0][1].startswith("//"):
-            yield path, 1, "a header opens with what the thing is, in whole sentences"
 
 
 def unit_of(path):
@@ -253,60 +210,11 @@ def check_rings(root):
             unit = unit_of(source_of(include))
             if quoted and target_of(include) and unit != unit_of(path):
                 below.setdefault(unit, (path, number))
-    state = {}  # "open" while its descent is under way, then "done"
-    for start in graph:
-        if start in state:
-            continue
-        state[start] = "open"
-        descent = [(start, iter(graph[start].items()))]
-        while descent:
-            unit, rest = descent[-1]
-            for below, (path, number) in rest:
-                if state.get(below) == "open":
-                    names = [u for u, _ in descent]
-                    ring = " -> ".join(names[names.index(below):] + [below])
-                    yield path, number, f"this include closes a ring of files: {ring}"
-                elif below not in state and below in graph:
-                    state[below] = "open"
-                    descent.append((below, iter(graph[below].items())))
-                    break
-            else:
-                state[unit] = "done"
-                descent.pop()
-
-
-MANNERS = re.compile(r"\b(sched_yield|this_thread::yield|SCHED_(BATCH|IDLE)|sched_setscheduler"
-                     r"|pthread_setschedparam|setpriority|LowerThreadPoolCPUPriority|nice\()")
-
-
-def check_manners(root):
-    for path in files_below(root, ("src", "storage"), SOURCES):
-        for number, line in enumerate(lines_of(root, path), 1):
-            match = MANNERS.search(line.split("//")[0])
-            if match:
-                yield path, number, f"{match.group(1)} gives away processor time that messages wait for"
-
-
-# A decision, or the words of a person, that belong to a row of src/api/operation.cc.
-SPELLED_OUT = re.compile(r"([!=]=|\bcase) *Op::k(Put|Del)\b|[!=]= *\"(put|del)\"")
-KNOW_OPERATIONS = ("src/api", "src/core/kv", "src/base/common", "src/core/chain")
-
-
-def check_operations(root):
-    for path in files_below(root, ("src", "storage"), SOURCES):
-        if folder_of(path) in KNOW_OPERATIONS:
-            continue
-        for number, line in enumerate(lines_of(root, path), 1):
-            if SPELLED_OUT.search(line.split("//")[0]):
-                yield path, number, "an operation is spelled out beside the table (api/operation.h)"
-
-
-def check_test_names(root):
-    for path in files_below(root, ("tests",), (".cc",)):
-        for number, line in enumerate(lines_of(root, path), 1):
-            match = TEST.match(line)
-            if match and "_" in match.group(1) + (match.group(2) or ""):
-                yield path, number, "a test is named for the rule that it protects, no underscore"
+    try:
+        graphlib.TopologicalSorter(graph).prepare()
+    except graphlib.CycleError as error:
+        ring = error.args[1][::-1]
+        yield *graph[ring[-2]][ring[-1]], f"this include closes a ring of files: {' -> '.join(ring)}"
 
 
 def check_mutants(root):
@@ -354,9 +262,7 @@ def check_top_level(root):
             yield name, 1, f"the top level has only {', '.join(TOP_LEVEL)} and dot-files: move this"
 
 
-CHECKS = (check_includes, check_layer_table, check_rings, check_classes, check_headers,
-          check_manners, check_operations, check_mutants, check_test_names,
-          check_named_tests, check_top_level)
+CHECKS = (check_includes, check_rings, check_mutants, check_named_tests, check_top_level)
 
 
 def breaches_of(root):

@@ -118,7 +118,7 @@ schedule(check.format lint NEEDS clang-format-19
          COMMAND find src storage tests -regex [[.*\.\(h\|cc\)]] -exec clang-format-19 --dry-run -Werror {} +)
 schedule(check.structure lint COMMAND scripts/tidy.py)
 schedule(check.structure-self-test lint COMMAND scripts/tidy.py --self-test)
-set(lint_tools git flake8 shellcheck eslint mypy)
+set(lint_tools git flake8 shellcheck eslint mypy go)
 schedule(check.lint lint NEEDS ${lint_tools} COMMAND scripts/lint.py)
 schedule(check.lint-self-test lint NEEDS ${lint_tools} COMMAND scripts/lint.py --self-test)
 schedule(check.clang-tidy clang-tidy NEEDS clang-tidy-22

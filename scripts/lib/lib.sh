@@ -25,7 +25,8 @@ test_packages=(git make patch procps xz-utils openssl strace tmux etcd-client cu
   "$promtool_package" systemd zsh man-db libfaketime python3-cryptography nodejs iproute2)
 # Needed by the linters. clang-format and clang-tidy are named with their version, the same on
 # Debian 12 and 13, because each version reports different things.
-lint_packages=(clang-format-19 flake8 shellcheck eslint mypy clang-tidy-22 git)
+lint_packages=(clang-format-19 flake8 shellcheck eslint mypy clang-tidy-22 git golang-go
+  golang-etcd-server-dev)
 # Also needed by sanitize.sh. clang++ compiles the sanitizers' builds in half of the time that g++ takes.
 sanitizer_packages=(clang libclang-rt-dev llvm)
 

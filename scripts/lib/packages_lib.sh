@@ -34,7 +34,7 @@ declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja
   [git]=git [make]=make [patch]=patch [procps]=ps [xz-utils]=xz [openssl]=openssl [strace]=strace
   [tmux]=tmux [llvm]=llvm-symbolizer [etcd-client]=etcdctl [python3-pytest]=pytest
   [promtool]=promtool [prometheus]=promtool [systemd]=systemd-analyze [zsh]=zsh [man-db]=man
-  [iproute2]=ip [nodejs]=node [libfaketime]=faketime [python3-cryptography]=cryptography.py)
+  [golang-go]=go [iproute2]=ip [nodejs]=node [libfaketime]=faketime [python3-cryptography]=cryptography.py)
 
 # Prints the named packages that are not installed, on one line.
 missing_packages() {
