@@ -13,7 +13,6 @@
 #   scripts/bench.sh --etcd PATH --only slow-sync,paged-list    single loads through etcd's API
 #   scripts/bench.sh --only large                               one node with 16 GB
 #   scripts/bench.sh --report FILE                              table and plot, without measuring
-#   scripts/bench.sh --micro      time, cycles and allocations of each step of a request
 #   scripts/bench.sh --help       all options
 set -euo pipefail
 # shellcheck source-path=SCRIPTDIR source=lib/lib.sh
@@ -39,12 +38,6 @@ build_generators() {
 }
 
 cd "$cairn_root"
-if [[ ${1:-} == --micro ]]; then
-  shift
-  ensure_packages "${build_packages[@]}" libbenchmark-dev
-  build_quietly cairn-micro-bench
-  exec build/cairn-micro-bench "$@"
-fi
 export PYTHONDONTWRITEBYTECODE=1
 # Avoid /tmp, which is in memory on many machines.
 export TMPDIR=${TMPDIR:-/var/tmp}
@@ -66,7 +59,7 @@ done
 if [[ -n $prepare ]]; then
   if [[ -z ${CAIRN_PROGRAM:-} ]]; then
     ensure_packages "${build_packages[@]}"
-    build_quietly cairn cairn-model-bench
+    build_quietly cairn
   fi
   [[ -z $peers$etcd$plots ]] || ensure_packages python3-matplotlib
   if [[ -n $peers$etcd$etcd_client ]]; then

@@ -208,30 +208,10 @@ add_executable(cairn-ask EXCLUDE_FROM_ALL acceptance/ask_main.cc)
 target_link_libraries(cairn-ask PRIVATE cairn_cli)
 set_target_properties(cairn-ask PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
-# Measures starts on long chains: scripts/restart_bench.sh.
-add_executable(cairn-restart-bench EXCLUDE_FROM_ALL bench/restart_main.cc)
-target_link_libraries(cairn-restart-bench PRIVATE cairn_server)
-set_target_properties(cairn-restart-bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-
 # Measures proofs: scripts/proof_bench.sh.
 add_executable(cairn-proof-bench EXCLUDE_FROM_ALL bench/proof_main.cc)
 target_link_libraries(cairn-proof-bench PRIVATE cairn_client)
 set_target_properties(cairn-proof-bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-
-# Loads of transactions, scans, watches and leases: scripts/bench.sh --only model.
-add_executable(cairn-model-bench EXCLUDE_FROM_ALL bench/model_main.cc)
-target_link_libraries(cairn-model-bench PRIVATE cairn_load CLI11::CLI11)
-set_target_properties(cairn-model-bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-
-# Measures each step of a request (Google Benchmark): build/cairn-micro-bench.
-find_package(benchmark QUIET)
-if(benchmark_FOUND)
-  file(GLOB micro_sources CONFIGURE_DEPENDS bench/micro/*.cc)
-  add_executable(cairn-micro-bench EXCLUDE_FROM_ALL ${micro_sources})
-  target_include_directories(cairn-micro-bench PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-  target_link_libraries(cairn-micro-bench PRIVATE cairn_server benchmark::benchmark)
-  set_target_properties(cairn-micro-bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-endif()
 
 cairn_generate_unity_sources()
 include(schedule.cmake)

@@ -14,7 +14,6 @@ import tempfile
 import time
 
 import bulk
-import cost
 import disk
 import door
 import etcd_cases
@@ -23,7 +22,6 @@ import limits
 import machine
 import members
 import meter
-import model
 import parts
 import report
 import values
@@ -33,8 +31,7 @@ from system import VALUE_BYTES, BenchError
 from zookeeper_system import ZooKeeper
 
 RESULTS = machine.ROOT / "build" / "bench"
-OTHERS = {**parts.OTHERS, "cost": (cost.cost, cost.cost_seconds),
-          "model": (model.model, model.model_seconds), "door": (door.door, door.door_seconds),
+OTHERS = {**parts.OTHERS, "door": (door.door, door.door_seconds),
           "values": (values.values, values.values_seconds), "bulk": (bulk.bulk, bulk.bulk_seconds),
           "disk": (disk.disk, disk.disk_seconds), "wiped": (disk.wiped, disk.wiped_seconds),
           "members": (members.members, members.members_seconds),

@@ -2,7 +2,6 @@
 
 import json
 import os
-import pathlib
 import socket
 import subprocess
 import time
@@ -11,7 +10,6 @@ from system import MOST_CONNECTIONS, PATIENCE, BenchError, Running, System, run,
 from harness.cluster import PROGRAM, Cluster, clean_environment  # found because of the line above
 from harness.load import Shell
 
-MODEL_PROGRAM = pathlib.Path(PROGRAM).parent / "cairn-model-bench"
 # What a request and a block take beside key and value: see src/core/chain/record.h and block.h.
 HEADER_BYTES = 100
 REQUEST_BYTES = 4 + 42
@@ -93,26 +91,6 @@ class Cairn(System):
             *("--fill", "--op", "get", "--clients", 1, "--seconds", 0.01, "--keys", operations),
             *("--connections", connections),
         ).figures()
-
-    def model_words(self, verb, *words):
-        return [MODEL_PROGRAM, verb, "--config", self._cluster.config, *words]
-
-    def model_bench(self, verb, *words):
-        return Running(self.model_words(verb, *words))
-
-    def compare_and_set(self, clients, one_key, seconds):
-        words = ["--node", self.leader(), "--clients", clients, "--seconds", seconds]
-        return self.model_bench("cas", *words, *(["--one-key"] if one_key else [])).figures()
-
-    def begin_scan(self, seconds):
-        return self.model_bench("scan", "--seconds", seconds)
-
-    def index_versions(self):
-        """Each node makes its index of versions when somebody first asks it for the past: now."""
-        for node_id in self.ids:
-            words = ("get", "key", "--stale", "--node", str(node_id), "--at", "2")
-            wait_until(f"the past at node {node_id}", lambda words=words: self._cluster.cairn(*words).code != 4,
-                       patience=120)  # fmt: skip
 
     def _verb(self, *words):
         return [PROGRAM, *words, "--config", self._cluster.config]

@@ -6,7 +6,7 @@ import shutil
 import urllib.error
 import urllib.request
 
-from system import PATIENCE, BenchError, Peer, Running, run, wait_until
+from system import PATIENCE, BenchError, Peer, run, wait_until
 
 # The largest quota that etcd recommends. A fast disk fills the default of 2 GiB with large values.
 QUOTA_BYTES = 8 << 30
@@ -60,13 +60,6 @@ class Etcd(Peer):
             if answer and answer.get("leader") == answer["header"]["member_id"]:
                 return node_id
         return None
-
-    def compare_and_set(self, clients, one_key, seconds):
-        keys = 1 if one_key else clients
-        return self.begin_load("cas", clients, keys, seconds).figures()
-
-    def begin_scan(self, seconds):
-        return Running([*self._words("scan", self.running()), "--seconds", seconds])
 
     def _etcdctl(self, node_id, *words):
         return ["etcdctl", "--endpoints", self.endpoint(node_id), f"--command-timeout={PATIENCE}s",

@@ -51,7 +51,7 @@ type client struct {
 	connection *clientv3.Client
 	random     *rand.Rand
 	times      []time.Duration // of the operations that succeeded
-	known      int64           // cas: the last revision that it saw of its key
+	known      int64           // the last revision that it saw of its key
 }
 
 func (c *client) key(o *options) string { return keyOf(c.random.Intn(o.keys)) }
@@ -66,9 +66,6 @@ func (c *client) operate(o *options) error {
 		return err
 	}
 	value := randomValue(c.random, o.valueSize)
-	if o.op == "cas" {
-		return c.change(ctx, keyOf(c.number%o.keys), value)
-	}
 	_, err := c.connection.Put(ctx, key, value)
 	return err
 }

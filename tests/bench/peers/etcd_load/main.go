@@ -3,7 +3,6 @@
 //
 //	fill    put every key of the key space once
 //	load    clients over a few connections, each connection to one endpoint
-//	scan    read all keys in pages, again and again
 //	watch   clients that watch one key, which is put as fast as one client can
 //	list    read all keys once, in large pages
 //	kubernetes  conditional updates, a watch of all keys with previous values, lists and compactions
@@ -52,7 +51,7 @@ func parse(words []string) options {
 	var tryTimeout, patience, compactEvery float64
 	flags := flag.NewFlagSet("etcd-load", flag.ExitOnError)
 	flags.StringVar(&endpoints, "endpoints", "", "HOST:PORT[,HOST:PORT...]")
-	flags.StringVar(&o.op, "op", "put", "load: put, get (linearizable) or cas (compare-and-set)")
+	flags.StringVar(&o.op, "op", "put", "load: put or get (linearizable)")
 	flags.IntVar(&o.clients, "clients", 16, "load: clients at once")
 	flags.IntVar(&o.connections, "connections", 10, "load: at most so many, spread over the endpoints")
 	flags.IntVar(&o.keys, "keys", 100000, "size of the key space")
@@ -74,7 +73,7 @@ func parse(words []string) options {
 	o.endpoints = strings.Split(endpoints, ",")
 	o.tryTimeout = seconds(tryTimeout)
 	o.patience = seconds(patience)
-	if endpoints == "" || flags.NArg() > 0 || (o.op != "put" && o.op != "get" && o.op != "cas") || o.clients < 1 ||
+	if endpoints == "" || flags.NArg() > 0 || (o.op != "put" && o.op != "get") || o.clients < 1 ||
 		o.connections < 1 || o.keys < 1 || (o.beside != "nothing" && o.beside != "watch" && o.beside != "list") {
 		fail("wrong words; etcd-load load --help lists them")
 	}
@@ -124,7 +123,7 @@ func report(figures map[string]interface{}) {
 
 func main() {
 	if len(os.Args) < 2 {
-		fail("which verb? fill, load, scan, watch, list, kubernetes, updates, idle, drain, put or await")
+		fail("which verb? fill, load, watch, list, kubernetes, updates, idle, drain, put or await")
 	}
 	o := parse(os.Args[2:])
 	switch os.Args[1] {
@@ -132,8 +131,6 @@ func main() {
 		fill(o)
 	case "load":
 		runLoad(o)
-	case "scan":
-		scan(o)
 	case "watch":
 		watch(o)
 	case "list":
@@ -151,6 +148,6 @@ func main() {
 	case "await":
 		await(o)
 	default:
-		fail("there is no verb %q; there are fill, load, scan, watch, list, kubernetes, updates, idle, drain, put and await", os.Args[1])
+		fail("there is no verb %q; there are fill, load, watch, list, kubernetes, updates, idle, drain, put and await", os.Args[1])
 	}
 }

@@ -17,7 +17,6 @@ const (
 	fillPerBatch = 100 // puts in a transaction; etcd's default limit is 128,
 	fillBytes    = 1e6 // and 1.5 MiB for a request
 	pollPause    = 3 * time.Millisecond
-	pageKeys     = 2048 // as cairn's client
 )
 
 // fill puts all keys, many in a transaction: how fast that is says nothing about puts.
@@ -121,32 +120,4 @@ func hasValue(connection *clientv3.Client, o *options) bool {
 	}
 	answer, err := connection.Get(ctx, o.key, how...)
 	return err == nil && len(answer.Kvs) == 1 && bytes.Equal(answer.Kvs[0].Value, []byte(o.value))
-}
-
-// scan reads all keys of the load in pages, each time at one revision, again and again.
-func scan(o options) {
-	connection := mustConnect(o.endpoints[0])
-	began := time.Now()
-	end := began.Add(seconds(o.seconds))
-	keys := 0
-	for time.Now().Before(end) {
-		var revision int64
-		for from := "bench-"; from != "" && time.Now().Before(end); {
-			answer, err := connection.Get(context.Background(), from, clientv3.WithRange("bench."),
-				clientv3.WithLimit(pageKeys), clientv3.WithRev(revision))
-			if err != nil {
-				fail("a page can't be read: %v", err)
-			}
-			if revision == 0 {
-				revision = answer.Header.Revision
-			}
-			keys += len(answer.Kvs)
-			from = ""
-			if answer.More {
-				from = string(answer.Kvs[len(answer.Kvs)-1].Key) + "\x00"
-			}
-		}
-	}
-	report(map[string]interface{}{"op": "scan", "operations": keys,
-		"throughput": float64(keys) / time.Since(began).Seconds()})
 }
