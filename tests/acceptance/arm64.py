@@ -23,7 +23,7 @@ from lib.static_binary import BUILD, binary_for, package, run_process_tests, run
 QEMU = "/usr/bin/qemu-aarch64"
 # Each process takes long to start under QEMU, so there are few tests for each feature.
 PROCESS_TESTS = (
-    "failover_test.Failover.test_a_killed_leader_loses_nothing_acknowledged",
+    "failover_test.Failover.test_a_client_that_retries_across_leader_changes_is_applied_once",
     "console_test.Ends",
     "page_test.RecoveryOverHttp.test_a_crash_is_streamed_and_dev_reads_the_disk",
     "certificates_test.Certificates.test_a_certificate_has_the_rights_and_the_name_of_its_client",

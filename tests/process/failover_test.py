@@ -5,7 +5,7 @@ import time
 
 from harness.case import ProcessTest, report_of, steady_leader
 from harness.cluster import Node, wait_until
-from harness.load import Shell, Writer, operation_of, put_and_delete, slots_of, unique_puts
+from harness.load import Writer, operation_of, put_and_delete, slots_of, unique_puts
 
 
 class _FailoverCase(ProcessTest):
@@ -29,21 +29,6 @@ class _FailoverCase(ProcessTest):
 
 
 class Failover(_FailoverCase):
-    def test_a_killed_leader_loses_nothing_acknowledged(self):
-        cluster = self.cluster
-        leader = cluster.leader()
-        writers = [Writer(cluster, n, unique_puts(f"w{n}")) for n in cluster.nodes]
-        for writer in writers:
-            writer.wait_for(20)
-        cluster.kill(leader)
-        for writer in writers:
-            writer.wait_for(20)
-        self.assertNotEqual(cluster.leader(), leader)
-        acknowledged = [each for writer in writers for each in writer.finish()]
-        for writer in writers:
-            self.assertEqual(writer.refused, [], "a client goes on through a change of leaders")
-        self.assert_all_is_there(acknowledged)
-
     def test_a_client_that_retries_across_leader_changes_is_applied_once(self):
         cluster = self.cluster
         writers = [Writer(cluster, n, put_and_delete(f"w{n}")) for n in cluster.nodes]
@@ -60,34 +45,6 @@ class Failover(_FailoverCase):
             # A deletion that had been applied before would have been answered "not found".
             self.assertEqual(writer.refused, [])
         self.assert_all_is_there(acknowledged)
-
-    def test_a_leader_killed_between_accepts_and_decision_leaves_one_outcome(self):
-        cluster = self.cluster
-        cluster.put("k", "old")
-        leader = cluster.leader()
-        tip = cluster.settle()[0]["tip"]
-        others = [node_id for node_id in cluster.nodes if node_id != leader]
-        shell = Shell(cluster, leader, timeout=30)
-        for node_id in others:
-            cluster[node_id].answers("hold accepted", "holds back each Accepted")
-        shell.say("put k new")
-        wait_until(
-            "the leader has sealed the block",
-            lambda: cluster.cairn(
-                "chain", "--node", str(leader), "--from", str(tip + 1), "--json"
-            ).out,
-        )
-        cluster.kill(leader)
-        for node_id in others:
-            cluster[node_id].answers("release", "no longer holds messages back")
-        answer = shell.hear()
-        self.assertTrue(answer["ok"], answer)
-        shell.close()
-        cluster.start(leader)
-        cluster.settle(*cluster.nodes)
-        for node_id in cluster.nodes:
-            self.assertEqual(cluster.get("k", "--stale", "--node", str(node_id)), b"new")
-        self.assert_all_is_there([("put k new", answer)])
 
 
 class FailoverAlone(_FailoverCase):

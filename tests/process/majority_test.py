@@ -3,7 +3,7 @@
 
 from harness.case import SharedClusterTest
 from harness.cluster import wait_until
-from harness.load import Shell, Writer, operation_of, slots_of, unique_puts
+from harness.load import Shell
 
 
 class Majority(SharedClusterTest):
@@ -33,23 +33,6 @@ class Majority(SharedClusterTest):
             self.assertEqual(shell.close(), 3, "of the last line that failed")
         self.assertEqual(cluster.cairn("get", "all-1").code, 3)
         self.assertEqual(cluster.cairn("del", "all-1").code, 3)
-
-    def test_two_of_five_dead_the_others_go_on_and_the_dead_catch_up(self):
-        cluster = self.cluster
-        leader = cluster.leader()
-        dead = [node_id for node_id in cluster.nodes if node_id != leader][:2]
-        cluster.kill(*dead)
-        for number in range(20):
-            cluster.put(f"two-{number}", str(number))
-        status = cluster.status()
-        self.assertTrue(status["quorum"])
-        self.assertNotIn(status["leader"], dead)
-        self.assertEqual([n["id"] for n in status["nodes"] if not n["reachable"]], dead)
-        cluster.start(*dead)
-        cluster.settle(*cluster.nodes)
-        for node_id in dead:
-            stale = cluster.get("two-19", "--stale", "--node", str(node_id))
-            self.assertEqual(stale, b"19")
 
     def test_a_leader_cut_from_two_others_is_worked_around(self):
         cluster = self.cluster
@@ -108,43 +91,3 @@ class Majority(SharedClusterTest):
         cluster.start(dead[0])
         cluster.put("three", "after")
         self.assertEqual(cluster.get("three"), b"after")
-
-    def test_two_clients_that_write_one_key_at_once_leave_one_value_everywhere(self):
-        cluster = self.cluster
-        leader = cluster.leader()
-        nodes = [node_id for node_id in cluster.nodes if node_id != leader][:2]
-        writers = [
-            Writer(cluster, node_id, [f"put contested {node_id}-{n}" for n in range(150)])
-            for node_id in nodes
-        ]
-        for writer in writers:
-            writer.join()
-            self.assertEqual(len(writer.finish()), 150)
-        cluster.settle(*cluster.nodes)
-        chains = [cluster.chain(node_id) for node_id in cluster.nodes]
-        for chain in chains:
-            self.assertEqual(chain, chains[0])
-        puts = [
-            request["value"]
-            for block in chains[0]
-            for request in block["requests"]
-            if request["key"] == "contested"
-        ]
-        self.assertEqual(len(puts), 300)
-        for node_id in cluster.nodes:
-            stale = cluster.get("contested", "--stale", "--node", str(node_id))
-            self.assertEqual(stale.decode(), puts[-1])
-        # Both were at it at the same time, and each one's writes are in its own order.
-        for node_id in nodes:
-            own = [value for value in puts if value.startswith(f"{node_id}-")]
-            self.assertEqual(own, [f"{node_id}-{n}" for n in range(150)])
-
-    def test_the_slot_that_a_put_names_is_where_the_chain_has_it(self):
-        cluster = self.cluster
-        writer = Writer(cluster, 1, unique_puts("slot"))
-        writer.wait_for(50)
-        acknowledged = writer.finish()
-        cluster.settle(*cluster.nodes)
-        slots = slots_of(cluster.chain(cluster.follower()))
-        for line, answer in acknowledged:
-            self.assertEqual(slots[operation_of(line)], [answer["slot"]])

@@ -124,6 +124,8 @@ class PowerLoss(ProcessTest):
         """What a power loss left is what verify and recover read, and they change nothing of it."""
         before = {node.id: _files(node.data) for node in cluster.nodes.values()}
         tips = [report["tip"] for report in cluster.verify_all()]
+        newest = max(answer["slot"] for _, answer in acknowledged)
+        self.assertGreaterEqual(sum(tip >= newest for tip in tips), 2, "a majority stores it")
         if recover:
             out = cluster.directory / "recovered"
             directories = [node.data for node in cluster.nodes.values()]
@@ -198,9 +200,10 @@ class PowerLoss(ProcessTest):
             cluster.leader()
         self.assertTrue(lost, "nothing was unsynced, so that nothing was tried")
         shell = Shell(cluster, 1)
-        for line, _ in acknowledged:
+        for line, answer in acknowledged:
             _, key, value = line.split()
-            self.assertEqual(shell.ask(f"get {key}")["value"], value)
+            read = shell.ask(f"get {key}")
+            self.assertEqual((read["value"], read["entry"]["slot"]), (value, answer["slot"]))
         cluster.settle()
         for node in cluster.nodes.values():
             self.assertFalse(list(node.data.glob("quarantine/*")), "a lost tail is no damage")
