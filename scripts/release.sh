@@ -93,14 +93,12 @@ for file in tests/acceptance/*.py; do
         part optional "acceptance-debian-${option#*=}" "scripts/acceptance.sh debian $option"
       done
       ;;
-    arm64 | container | newest | private | upgrade)
+    arm64 | container | newest | private)
       part optional "acceptance-$name" "scripts/acceptance.sh $name"
       ;;
     *) part shared "acceptance-$name" "scripts/acceptance.sh $name" ;;
   esac
 done
-part shared upgrade-last-release "scripts/acceptance.sh upgrade --only last"
-part shared upgrade-client-0.1 "scripts/acceptance.sh upgrade --only 605a1b4"
 part shared short-crash-loop "scripts/crash_loop.sh 50"
 part shared drills "scripts/drill.sh all"
 part shared tsan "run_tests tsan"

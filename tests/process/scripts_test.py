@@ -81,14 +81,14 @@ class ReleaseScript(_InAFolder):
         default = "\n".join(self.commands_run_by())
         self.assertRegex(default, "^build \n.*put,get.*\n.*door.*\n.*kubernetes.*\n.*failover.*\n"
                          ".*value-size 100000.*\ntest heavy\n(acceptance \\w+\n)+"
-                         "acceptance upgrade --only \\w+\nacceptance upgrade --only 605a1b4\n"
                          "crash_loop 50\ndrill all\ntest tsan$")
+        self.assertIn("\nacceptance upgrade\n", default)
         self.assertIn(f"\n{100 * len(self.seeds)} seeds passed", self.output)
         self.assertLess(len(self.seeds), 500, "the time limit must end the seeds")
         self.assertEqual({line.split()[1] for line in self.lines("batches")}, {"19"})
         self.assertEqual(self.commands_run_by("--status"), [])
         others = self.commands_run_by("--all")
-        self.assertLessEqual({"acceptance upgrade", "acceptance arm64", "crash_loop 200",
+        self.assertLessEqual({"acceptance arm64", "crash_loop 200",
                               "soak 10", "fuzz 10 4", "test asan"}, set(others))
         self.assertNotIn("test heavy", others)
         self.assertNotRegex(self.output, "open:|optional:")

@@ -330,13 +330,12 @@ def fork(proofs):
 
 def from_a_cluster_with_keys(cluster, folder, recorded):
     """Returns an export of the cluster."""
-    cluster.server_words = ("--cluster-version", "1", "--archive", cluster.directory / "archive")
+    cluster.server_words = ("--archive", cluster.directory / "archive")
     ok(cluster, "keys", "init")
     proofs = Collector(cluster.form(), folder, recorded)
     cluster.server_words = ()
-    proofs.save_stage("version-1")
+    proofs.save_stage("formed")
     steady_leader(cluster)
-    ok(cluster, "upgrade")
     for step in (receipts, entries, changes, heads, pruning, members):
         step(proofs)
     proofs.save_new_operations()

@@ -241,8 +241,8 @@ def main():
     parser.add_argument("name", help="of the archive: the commit, or the cluster version")
     parser.add_argument("--one-node", action="store_true",
                         help="only the directory of a single node, with a few keys")
-    parser.add_argument("--cluster-version", default="4", metavar="N",
-                        help="the version of the cluster of three nodes (default: 4)")
+    parser.add_argument("--cluster-version", default="5", metavar="N",
+                        help="the version of the cluster of three nodes (default: 5)")
     options = parser.parse_args()
     path = (HERE if options.one_node else HERE / "clusters") / f"{options.name}.tar.xz"
     if path.exists():

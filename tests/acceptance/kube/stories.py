@@ -191,20 +191,17 @@ def features(stage):
 
 
 def upkeep(stage):
-    """The cluster prunes, and its nodes are upgraded and replaced, while kube-apiserver writes."""
+    """The cluster prunes, and its nodes are restarted and replaced, while kube-apiserver writes."""
     cluster = stage.cluster
-    pruning = ("--checkpoint-bytes", "100000")
-    cluster.server_words = (*pruning, "--cluster-version", "3")
+    cluster.server_words = ("--checkpoint-bytes", "100000")
     stage.begin(COMPACT_OFTEN)
     with Writers(stage.server) as writers:
-        cluster.server_words = pruning
         for node in cluster.nodes.values():
             say(f"Node {node.id} gets SIGTERM and starts again, as for a new program.")
             assert node.stop() == 0
             node.start()
             cluster.catch_up(node.id)
             writers.go_on()
-        stage.cairn("upgrade")
         say("Kubernetes' compactions make the nodes prune.")
         wait_until(
             "all nodes have pruned",

@@ -1,9 +1,8 @@
-"""Builds the binaries of earlier releases from the git history, into the user's cache."""
+"""Builds the binary of an earlier release from the git history, into the user's cache."""
 
 import fcntl
 import os
 import pathlib
-import platform
 import shutil
 import subprocess
 import sys
@@ -11,7 +10,6 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or "~/.cache").expanduser().resolve()
 WAY_OUT = "name a binary of that release (see --help)"
-ONLY_ON_DEBIAN_12 = ("3b89c5c",)
 
 
 def git(*words):
@@ -30,20 +28,8 @@ def sources_of(commit):
              f"Run this in a clone with the whole history, or {WAY_OUT}.")
 
 
-def require_a_system_for(commit):
-    try:
-        system = platform.freedesktop_os_release()
-    except OSError:
-        return
-    if system["ID"] == "debian" and system.get("VERSION_ID") != "12":
-        sys.exit(f"{commit} compiles on Debian 12, but not on Debian 13 or later, and this is "
-                 f"{system['PRETTY_NAME']}. Run this part on Debian 12, or {WAY_OUT}.")
-
-
 def build(commit, binary):
     source, log = binary.with_name("source"), binary.with_name("build.log")
-    if commit in ONLY_ON_DEBIAN_12:
-        require_a_system_for(commit)
     sources = sources_of(commit)
     print(f"Building {commit}, once; that takes some minutes. The log is {log}", flush=True)
     shutil.rmtree(source, ignore_errors=True)
@@ -59,7 +45,7 @@ def build(commit, binary):
             if done.returncode != 0:
                 tail = "\n".join(log.read_text("utf-8", "replace").splitlines()[-20:])
                 sys.exit(f"{tail}\n{commit} can't be built; the whole log is {log}. "
-                         f"Build it on Debian 12, or {WAY_OUT}.")
+                         f"Build it by hand, and {WAY_OUT}.")
     # The rename is atomic, so an interrupted build leaves no partial binary.
     (source / "build" / "cairn").rename(binary)
     shutil.rmtree(source)

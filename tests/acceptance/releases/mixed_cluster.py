@@ -4,32 +4,25 @@ import random
 import subprocess
 import threading
 
-from harness.case import steady_leader
 from harness.cluster import Cluster, clean_environment
 from harness.load import Shell
 
 
 class MixedCluster(Cluster):
     """Three nodes, each of the kind "old" or "new". Nodes that come later are new. Commands other
-    than `member` use the binary of `client_kind`. `release` describes the old binary."""
+    than `member` use the old binary."""
 
-    def __init__(self, programs, release, first_version):
+    def __init__(self, programs, first_version):
         super().__init__(3, prefix="cairn-upgrade-")
-        self.programs, self.release, self.first_version = programs, release, first_version
-        self.server_words = ("--cluster-version", str(first_version)) if first_version else ()
-        self.client_kind = "old"
+        self.programs = programs
+        self.server_words = ("--cluster-version", str(first_version))
         self.kinds = dict.fromkeys(self.nodes, "old")
         # The shell puts the node's program in the place of the one that Node.start names.
         self.wrap_of = lambda node: (
             "sh", "-c", 'shift; exec "$0" "$@"', programs[self.kinds.setdefault(node.id, "new")])
 
-    def form_with_new_nodes(self):
-        """Returns the leader."""
-        self.kinds = dict.fromkeys(self.nodes, "new")
-        return steady_leader(self.form())
-
     def cairn(self, *words, kind=None, **options):
-        kind = kind or ("new" if words[0] == "member" else self.client_kind)
+        kind = kind or ("new" if words[0] == "member" else "old")
         return super().cairn(*words, program=self.programs[kind], **options)
 
     def ok(self, *words, **options):

@@ -1,4 +1,4 @@
-"""Runs the commands of a client of release 0.2 or later against nodes of any release."""
+"""Runs the commands of the previous release against today's nodes."""
 
 import itertools
 import json
@@ -8,21 +8,17 @@ import subprocess
 from harness.cluster import PATIENCE, clean_environment, die_with_the_tests, wait_until
 
 MIB = 1 << 20
-# More than one request deletes at cluster version 1.
+# The effects of their delete are stored in pieces.
 MANY_KEYS = 4200
-_VISITS = itertools.count(1)
 
 
 class OldClient:
-    """One visit, with keys of its own. `accepted`: the words that accept the cluster's restore.
-    `base`: the blocks below this slot are pruned."""
+    """Requires: the blocks below the slot `base` are pruned, and no other client writes."""
 
-    def __init__(self, cluster, version, accepted=(), base=0):
-        self.base = base
-        self.cluster = cluster
-        self.version = version
-        self.accepted = accepted
-        self.name = f"visit-{next(_VISITS)}"
+    name = "visit"  # The prefix of its keys and files.
+
+    def __init__(self, cluster, base):
+        self.cluster, self.base = cluster, base
 
     def old(self, *words, **options):
         return self.cluster.ok(*words, "--timeout", "30", **options)
@@ -48,13 +44,16 @@ class OldClient:
     def try_all(self):
         trace, traced = self.begin("trace")
         wait_until("the old trace shows something", lambda: self.put_and_get() and traced())
-        self.delete_and_watch(self.old)  # It divides a large range by itself.
-        revisions = self.delete_and_watch(self.new)
-        assert (len(revisions) == 1) == (self.version >= 2), f"deleted at {revisions}"
+        self.delete_and_watch()
         self.lock()
         self.large_values()
         self.receipts()
+        self.changes()
+        self.backups()
         self.chain_and_status()
+        assert self.old("export").out == self.new("export").out
+        members = self.old("member", "list", "--json", kind="old").json["members"]
+        assert {each["id"]: each["role"] for each in members} == self.cluster.members(), members
         assert len(traced()) > 10, traced()
         _interrupt(trace)
 
@@ -64,8 +63,7 @@ class OldClient:
             assert self.old("get", self.name, "--node", node).text == f"{node}\n"
         return True
 
-    def delete_and_watch(self, deleter):
-        """Returns the revisions of the deletes."""
+    def delete_and_watch(self):
         prefix = f"{self.name}/"
         keys = [f"{prefix}{number:04}" for number in range(MANY_KEYS)]
         for first in range(0, MANY_KEYS, 100):
@@ -73,88 +71,18 @@ class OldClient:
             done = self.old("txn", "--json", stdin=json.dumps({"then": puts}).encode())
         first = str(done.json["revision"] + 1)
         watch, seen = self.begin("watch", prefix, "--prefix", "--from", first)
-        deleter("del", prefix, "--prefix")
+        self.old("del", prefix, "--prefix")
         assert self.old("get", prefix, "--prefix", "--count").text == "0\n"
         wait_until("the old watch sees every delete", lambda: len(seen()) >= MANY_KEYS)
         assert [event["key"] for event in seen()] == keys
-        revisions = {event["revision"] for event in seen()}
+        assert len({event["revision"] for event in seen()}) == 1
         _interrupt(watch)
-        return revisions
 
     def lock(self):
         words = ("lock", f"{self.name}.lock", "--timeout", "30",
                  "--", "printenv", "CAIRN_LOCK_REVISION")
         tokens = [int(self.cluster.ok(*words, kind=kind).text) for kind in ("old", "new", "old")]
         assert tokens[0] < tokens[1] < tokens[2], tokens
-
-    def large_values(self):
-        """It reads values up to its own limit. For a larger one it gets an error."""
-        key = f"{self.name}.large"
-        self.old("put", key, "-", stdin=b"x" * MIB)
-        assert self.old("get", key, "--raw").out == b"x" * MIB
-        put = self.cluster.cairn("put", key, "-", "--timeout", "30",
-                                 stdin=b"y" * (MIB + 1), kind="new")
-        if self.version == 1:
-            assert put.code == 2, put
-            return
-        assert put.code == 0, put
-        for words in (("get", key), ("get", key, "--prefix"), ("history", key)):
-            done = self.cluster.cairn(*words, "--timeout", "30")
-            assert done.code == 2 and "more than 1 MiB" in done.err, done
-        assert self.old("get", key, "--prefix", "--keys-only", "--json").json["key"] == key
-        assert self.new("get", key, "--raw").out == b"y" * (MIB + 1)
-        self.old("del", key)
-
-    def receipts(self):
-        """Each release makes one. The old release refuses a receipt that has an outcome."""
-        key = self.old("key").text.strip()
-        files = [self.cluster.directory / f"{self.name}.{kind}" for kind in ("old", "new")]
-        for verb, file in zip((self.old, self.new), files):
-            verb("receipt", "--of", self.name, "-o", file, *self.accepted)
-        checks = ("--cluster-key", key, "--key", self.name, *self.accepted)
-        newer = self.cluster.ok("prove", "verify", *files, *checks, "--json", kind="new").lines[1]
-        self.cluster.ok("prove", "verify", files[0], *checks, kind="old")
-        done = self.cluster.cairn("prove", "verify", files[1], *checks, kind="old")
-        if newer["outcome"] is None:
-            assert done.code == 0, done
-        else:
-            assert done.code == 6 and "use a newer one" in done.err, done
-
-    def chain_and_status(self):
-        """It sees every block that is kept; requests that it can't read are hidden in theirs."""
-        status = self.old("status", "--json").json
-        assert status["quorum"] and all(node["reachable"] for node in status["nodes"]), status
-        words = ("chain", "--node", str(status["leader"]))
-        blocks = self.old(*words, "--from", str(self.base), "--json").lines
-        assert [block["slot"] - self.base for block in blocks] == list(range(len(blocks)))
-        assert any(each.get("key") == self.name for block in blocks for each in block["requests"])
-        last = str(blocks[-1]["slot"])
-        newest = self.new(*words, "--from", last, "--to", last, "--json").json
-        assert newest["hash"] == blocks[-1]["hash"]
-        first = ("--from", str(self.base), "--to", str(self.base + 2))
-        assert blocks[1]["hash"] in self.old(*words, *first).text
-        if self.base:
-            refused = self.cluster.cairn(*words, "--timeout", "30")
-            assert refused.code == 3 and "pruned" in refused.err, refused
-        else:
-            self.old("verify", "--cluster")
-
-
-class ClientSince04(OldClient):
-    """Since 0.4.0, a client also supports values above 1 MiB, statements, backups and members."""
-
-    def try_all(self):
-        super().try_all()
-        if self.version <= self.cluster.release.newest_version:
-            self.backups()
-        else:
-            self.refused_backups()
-            self.version_record()
-        if self.cluster.release.proves_changes:
-            self.changes()
-        assert self.old("export").out == self.new("export").out
-        members = self.old("member", "list", "--json", kind="old").json["members"]
-        assert {each["id"]: each["role"] for each in members} == self.cluster.members(), members
 
     def large_values(self):
         key = f"{self.name}.large"
@@ -192,25 +120,6 @@ class ClientSince04(OldClient):
             proven = self.cluster.ok("prove", "verify", file, "--json", *trust, kind=kind).json
             assert [item["op"] for item in proven["changes"]["items"]] == ["put", "del"], proven
 
-    def version_record(self):
-        """It reads and proves the request that sets a version which it does not support."""
-        blocks = self.old("chain", "--json").lines
-        assert all(each["op"] != "hidden" for block in blocks for each in block["requests"])
-        for block in blocks:
-            if [each["op"] for each in block["requests"]] == ["version"]:
-                self.old("receipt", str(block["slot"]))
-
-    def refused_backups(self):
-        """It names the cluster version, and never reports damage."""
-        file = self.cluster.directory / f"{self.name}.cairn"
-        refusals = [self.cluster.cairn("backup", file, "--timeout", "30")]
-        assert not file.exists(), refusals
-        self.new("backup", file)
-        refusals += [self.cluster.cairn(*words, file)
-                     for words in (("verify",), ("restore", "--out", file.with_suffix(".out")))]
-        for done in refusals:
-            assert done.code == 2 and f"version {self.version}" in done.text + done.err, done
-
     def backups(self):
         """Both releases verify a series of backups that one client begins and the other ends."""
         key = self.old("key").text.strip()
@@ -223,6 +132,22 @@ class ClientSince04(OldClient):
                 self.old("backup", series[-1], *after, kind=kind)
             for kind in self.cluster.programs:
                 self.cluster.ok("backup", "verify", *series, "--cluster-key", key, kind=kind)
+
+    def chain_and_status(self):
+        status = self.old("status", "--json").json
+        assert status["quorum"] and all(node["reachable"] for node in status["nodes"]), status
+        words = ("chain", "--node", str(status["leader"]))
+        blocks = self.old(*words, "--from", str(self.base), "--json").lines
+        assert [block["slot"] - self.base for block in blocks] == list(range(len(blocks)))
+        assert any(each.get("key") == self.name for block in blocks for each in block["requests"])
+        last = str(blocks[-1]["slot"])
+        newest = self.new(*words, "--from", last, "--to", last, "--json").json
+        assert newest["hash"] == blocks[-1]["hash"]
+        first = ("--from", str(self.base), "--to", str(self.base + 2))
+        assert blocks[1]["hash"] in self.old(*words, *first).text
+        refused = self.cluster.cairn(*words, "--timeout", "30")
+        assert refused.code == 3 and "pruned" in refused.err, refused
+        self.old("verify", "--cluster")
 
 
 def _make_interruptible():
