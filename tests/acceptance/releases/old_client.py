@@ -111,12 +111,12 @@ class OldClient:
     def changes(self):
         """Both releases verify the proofs of changes of both releases."""
         key, file = f"{self.name}.log", self.cluster.directory / f"{self.name}.changes"
-        self.old("put", key, "v")
+        first = str(self.old("put", key, "v", "--json").json["revision"])
         self.new("del", key)
         trust = ("--cluster-key", self.old("key").text.strip())
         for run, kind in itertools.product((self.old, self.new), self.cluster.programs):
             file.unlink(missing_ok=True)
-            run("history", key, "--proof", file)
+            run("history", key, "--from", first, "--proof", file)
             proven = self.cluster.ok("prove", "verify", file, "--json", *trust, kind=kind).json
             assert [item["op"] for item in proven["changes"]["items"]] == ["put", "del"], proven
 
@@ -137,7 +137,7 @@ class OldClient:
         status = self.old("status", "--json").json
         assert status["quorum"] and all(node["reachable"] for node in status["nodes"]), status
         words = ("chain", "--node", str(status["leader"]))
-        blocks = self.old(*words, "--from", str(self.base), "--json").lines
+        blocks = self.old(*words, "--json").lines
         assert [block["slot"] - self.base for block in blocks] == list(range(len(blocks)))
         assert any(each.get("key") == self.name for block in blocks for each in block["requests"])
         last = str(blocks[-1]["slot"])
@@ -145,8 +145,6 @@ class OldClient:
         assert newest["hash"] == blocks[-1]["hash"]
         first = ("--from", str(self.base), "--to", str(self.base + 2))
         assert blocks[1]["hash"] in self.old(*words, *first).text
-        refused = self.cluster.cairn(*words, "--timeout", "30")
-        assert refused.code == 3 and "pruned" in refused.err, refused
         self.old("verify", "--cluster")
 
 

@@ -105,8 +105,10 @@ class RoundTrip:
         cluster, path = self.cluster, self.cluster.directory / "mixed.proof"
         new = next(node for node, kind in cluster.kinds.items() if kind == "new")
         trust = ("--cluster-key", cluster.ok("key").text.strip())
+        revision = str(cluster.put("proven/mixed", "first")["revision"])
         for words in (("put", "proven/mixed", "signed", "--receipt"),
-                      ("get", "proven/mixed", "--proof"), ("history", "proven/mixed", "--proof")):
+                      ("get", "proven/mixed", "--proof"),
+                      ("history", "proven/mixed", "--from", revision, "--at", revision, "--proof")):
             cluster.ok(*words, path, "--node", str(new), "--timeout", "30", kind="new")
             for kind in cluster.programs:
                 cluster.ok("prove", "verify", path, *trust, kind=kind)
