@@ -205,9 +205,10 @@ class MigrationOnAFullDisk(Sample, ProcessTest):
         """The directory is as after a crash between the two parts of the migration."""
         state = shutil.copytree(self.node.data / "state", self.cluster.directory / "state")
         self.leave(100 * MIB)
-        self.node.start()
-        self.node.says("listens on")
-        self.node.kill()
+        for _ in range(2):  # The second start frees the space of the log.
+            self.node.start()
+            self.node.says("listens on")
+            self.node.kill()
         shutil.rmtree(self.node.data / "state")
         shutil.copytree(state, self.node.data / "state")
         tables = list(self.node.data.glob("state/*.sst"))

@@ -199,11 +199,11 @@ class PowerLoss(ProcessTest):
             cluster.start()
             cluster.leader()
         self.assertTrue(lost, "nothing was unsynced, so that nothing was tried")
-        shell = Shell(cluster, 1)
+        stored = {entry["key"]: (entry["value"], entry["slot"])
+                  for entry in cluster.cairn("get", "", "--prefix", "--json").lines}
         for line, answer in acknowledged:
             _, key, value = line.split()
-            read = shell.ask(f"get {key}")
-            self.assertEqual((read["value"], read["entry"]["slot"]), (value, answer["slot"]))
+            self.assertEqual(stored.get(key), (value, answer["slot"]), key)
         cluster.settle()
         for node in cluster.nodes.values():
             self.assertFalse(list(node.data.glob("quarantine/*")), "a lost tail is no damage")
