@@ -96,7 +96,7 @@ class SurvivorTest : public ::testing::Test {
     }
     std::string bytes = storage::ReadFile(log);
     bytes.resize(bytes.find_last_not_of('\0') + 1);
-    storage::WriteFile(log, bytes + bytes.substr(0, 100) + std::string(300, '\xaa'));
+    storage::WriteFile(log, bytes + bytes.substr(0, 100) + std::string(400, '\xaa'));
     return log;
   }
 
