@@ -164,10 +164,10 @@ class CrashtestFaults(CrashtestCase):
     def test_the_history_is_compacted_although_the_marks_end_at_once(self):
         require("etcdctl")
         self.crashtest(0, "--point", "2:compact", "--", "sh", "-c", """cd "$CAIRN_RUN_DIR"
-            etcdctl put k 1; etcdctl watch k --rev 2 >events 2>&1 &
+            etcdctl put k 1; for i in 1 2; do etcdctl watch k --rev 2; done >events 2>&1 &
             until grep -q PUT events; do sleep 0.05; done
             cairn crashtest --begin; etcdctl put k 2; cairn crashtest --end
-            until grep -q compacted events; do sleep 0.05; done""")
+            until grep -q compacted events; do sleep 0.05; done; grep "no leader" events""")
 
     def test_a_closed_watch_gives_no_points(self):
         require("etcdctl")
