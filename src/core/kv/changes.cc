@@ -50,21 +50,21 @@ std::vector<Age> Effects::End() {
   return std::exchange(ages_, {});
 }
 
-void Effects::BeginRequest(std::size_t place, std::uint8_t kind, ClusterVersion version) {
+void Effects::BeginRequest(std::size_t place, std::uint8_t kind, bool is_first_version) {
   PutNumber(place, &bytes_);
   kind_at_ = bytes_.size();
   bytes_ += static_cast<char>(kind);
-  may_cut_ = version >= kSecondVersion;
+  may_cut_ = !is_first_version;
 }
 
-void Effects::Nothing(std::size_t place) { BeginRequest(place, kNothing, kFirstVersion); }
+void Effects::Nothing(std::size_t place) { BeginRequest(place, kNothing, false); }
 
-void Effects::BeginTransaction(std::size_t place, bool succeeded, ClusterVersion version) {
-  BeginRequest(place, succeeded ? kThen : kOtherwise, version);
+void Effects::BeginTransaction(std::size_t place, bool succeeded, bool is_first_version) {
+  BeginRequest(place, succeeded ? kThen : kOtherwise, is_first_version);
 }
 
-void Effects::BeginEndOfLease(std::size_t place, ClusterVersion version) {
-  BeginRequest(place, kEnded, version);
+void Effects::BeginEndOfLease(std::size_t place, bool is_first_version) {
+  BeginRequest(place, kEnded, is_first_version);
 }
 
 void Effects::Withdraw() {

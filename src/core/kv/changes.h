@@ -30,7 +30,6 @@
 #include "api/transaction.h"
 #include "base/common/block.h"
 #include "base/common/coding.h"
-#include "base/common/version.h"
 #include "core/kv/piece.h"
 
 namespace cairn::kv {
@@ -58,9 +57,9 @@ class Effects {
   void DeletedItsKey(const Age& age) { ages_.push_back(age); }
 
   /// What the operations of the transaction do not say themselves follows.
-  void BeginTransaction(std::size_t place, bool succeeded, ClusterVersion version);
+  void BeginTransaction(std::size_t place, bool succeeded, bool is_first_version);
   /// The keys that the end of the lease deletes follow.
-  void BeginEndOfLease(std::size_t place, ClusterVersion version);
+  void BeginEndOfLease(std::size_t place, bool is_first_version);
   /// The request that was last begun has changed nothing after all.
   void Withdraw();
 
@@ -84,7 +83,7 @@ class Effects {
     std::string last = {};  // key
   };
 
-  void BeginRequest(std::size_t place, std::uint8_t kind, ClusterVersion version);
+  void BeginRequest(std::size_t place, std::uint8_t kind, bool is_first_version);
   void WritePiece();
 
   Table* table_;

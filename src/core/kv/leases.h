@@ -45,7 +45,7 @@ class Leases {
   [[nodiscard]] bool HasRoomFor(const Author& owner) const;
   /// False if there is one with this id.
   bool Grant(const api::LeaseGrant& grant, Slot slot, const Author& owner = {});
-  /// At cluster version 1: whether so many more keys can be attached, after keys that belong to the lease no longer were
+  /// At cluster version 1 (first_version.h): whether so many more keys can be attached, after keys that belong to the lease no longer were
   /// forgotten if need be: that looks at all of them, so it happens once in a block at most. False, too,
   /// if there is no such lease.
   bool MakeRoom(api::LeaseId id, std::size_t keys, const Store& store, Slot slot);

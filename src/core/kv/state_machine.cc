@@ -278,7 +278,7 @@ std::optional<Outcome> StateMachine::ApplyTransaction(const Request& request, st
                                                                           place,
                                                                           {slot, revision_ + 1},
                                                                           compacted_,
-                                                                          version_,
+                                                                          version_ == kFirstVersion,
                                                                           &skips_,
                                                                           &store_,
                                                                           &leases_,
@@ -297,7 +297,7 @@ Applied StateMachine::Read(api::Transaction transaction) {
                                               0,
                                               {applied_, revision_ + 1},
                                               compacted_,
-                                              version_,
+                                              version_ == kFirstVersion,
                                               &skips_,
                                               &store_,
                                               &leases_,
@@ -322,7 +322,7 @@ std::optional<Outcome> StateMachine::ApplyLease(const Request& request, std::siz
     effects_.Nothing(place);
     return Outcome{Code::kNoLease, slot, revision_};
   }
-  effects_.BeginEndOfLease(place, version_);
+  effects_.BeginEndOfLease(place, version_ == kFirstVersion);
   ending_ = id;
   return std::nullopt;
 }

@@ -2,13 +2,14 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <map>
 #include <string>
 #include <utility>
 #include <variant>
 
 #include "base/common/limits.h"
 #include "core/kv/compare.h"
+#include "core/kv/first_version.h"
+#include "core/kv/txn_budget.h"
 
 namespace cairn::kv {
 
@@ -20,20 +21,6 @@ using api::TxnOperation;
 using api::TxnPart;
 using api::TxnPut;
 
-/// How much may still be looked at.
-struct TxnBudget {
-  std::int64_t keys = kMaxTxnKeys;
-  std::int64_t bytes = kMaxTxnBytes;
-
-  /// False if the entry exceeds it. Values count whether or not they are loaded, because nodes differ in
-  /// where they keep them (R11).
-  bool Take(const EntryView& entry) {
-    bytes -= static_cast<std::int64_t>(entry.key.size() + ValueSize(entry.record));
-    return --keys >= 0 && bytes >= 0;
-  }
-};
-constexpr TxnBudget kNoLimit = {INT64_MAX, INT64_MAX};
-
 class TransactionRun::Run {
  public:
   Run(Transaction transaction, const Setting& setting)
@@ -42,7 +29,7 @@ class TransactionRun::Run {
         place_(setting.place),
         at_(setting.at),
         compacted_(setting.compacted),
-        version_(setting.version),
+        is_first_version_(setting.is_first_version),
         skips_(setting.skips),
         store_(setting.store),
         leases_(setting.leases),
@@ -56,7 +43,7 @@ class TransactionRun::Run {
         return Applied{.code = refused};
       }
       holds_ = holds.value_or(false);
-      effects_->BeginTransaction(place_, holds_, version_);
+      effects_->BeginTransaction(place_, holds_, is_first_version_);
     }
     while (parts_.size() < chosen_.size()) {
       if (!Do(chosen_[parts_.size()], budget)) {
@@ -116,15 +103,14 @@ class TransactionRun::Run {
   /// Why the operations can't run; kOk if they can. It looks at the present store, so the puts of this
   /// transaction can add a few keys to what it deletes.
   Code Check() {
-    std::map<api::LeaseId, std::size_t> attached;
+    FirstVersionLimits limits(store_, leases_, at_.slot, &checks_);
     Code code = Code::kOk;
     for (const Chosen& chosen : chosen_) {
       if (const auto* const put = std::get_if<TxnPut>(chosen.operation)) {
-        code = CheckPut(*put, &attached);
+        code = CheckPut(*put, &limits);
       } else if (const auto* const del = std::get_if<TxnDelete>(chosen.operation);
-                 del != nullptr && version_ < kSecondVersion) {
-        const bool within = Visit(del->keys, &checks_, [](const EntryView&) { return true; });
-        code = within ? Code::kOk : Code::kTooLarge;
+                 del != nullptr && is_first_version_ && !limits.Admit(*del)) {
+        code = Code::kTooLarge;
       }
       if (code != Code::kOk) {
         return code;
@@ -149,8 +135,7 @@ class TransactionRun::Run {
       return Delete(*del, budget);
     }
     if (const auto* const put = std::get_if<TxnPut>(chosen.operation)) {
-      if (put->lease != 0 && version_ >= kSecondVersion &&
-          !leases_->Sweep(put->lease, *store_, budget)) {
+      if (put->lease != 0 && !is_first_version_ && !leases_->Sweep(put->lease, *store_, budget)) {
         return false;
       }
       parts_.push_back(Put(*put));
@@ -169,7 +154,7 @@ class TransactionRun::Run {
       part.more = true;
       return part;
     }
-    const bool all = Visit(get.keys, &gets_, [&](const EntryView& entry) {
+    const bool all = gets_.Visit(*store_, get.keys, [&](const EntryView& entry) {
       if (get.limit != 0 && part.count == get.limit) {
         part.more = true;
         return false;
@@ -214,8 +199,9 @@ class TransactionRun::Run {
 
   bool Delete(const TxnDelete& del, KeyBudget* budget) {
     if (!deleting_) {
-      const bool is_cut = transaction_.cuts_deletes && version_ < kSecondVersion;
-      deleting_ = Deleting{del.keys, is_cut ? TxnBudget{} : kNoLimit};
+      deleting_ =
+          Deleting{del.keys,
+                   is_first_version_ ? FirstVersionLimits::BudgetOfDelete(transaction_) : kNoLimit};
     }
     Deleting& deleting = *deleting_;
     std::vector<std::pair<std::string, Age>> gone;  // A scan must not write a piece.
@@ -252,7 +238,7 @@ class TransactionRun::Run {
     for (const Compare& compare : compares) {
       bool any = false;
       bool holds = true;
-      too_many_ = !Visit(compare.keys, &checks_, [&](const EntryView& entry) {
+      too_many_ = !checks_.Visit(*store_, compare.keys, [&](const EntryView& entry) {
         any = true;
         holds = Holds(
             compare, compare.field == Compare::Field::kValue ? entry.Copy() : entry.WithoutValue());
@@ -268,29 +254,17 @@ class TransactionRun::Run {
     return true;
   }
 
-  Code CheckPut(const TxnPut& put, std::map<api::LeaseId, std::size_t>* attached) {
+  Code CheckPut(const TxnPut& put, FirstVersionLimits* limits) {
     if (put.lease != 0 && !leases_->IsFor(request_, put.lease)) {
       return Code::kNoLease;
     }
-    if (put.lease != 0 && version_ < kSecondVersion &&
-        !leases_->MakeRoom(put.lease, ++(*attached)[put.lease], *store_, at_.slot)) {
+    if (is_first_version_ && !limits->Admit(put)) {
       return Code::kTooLarge;
     }
     bool found = !put.keep_value && !put.keep_lease;
-    const bool within = found || Visit({put.key, {}}, &checks_,
-                                       [&found](const EntryView&) { return found = true; });
+    const bool within = found || checks_.Visit(*store_, {put.key, {}},
+                                               [&found](const EntryView&) { return found = true; });
     return !within ? Code::kTooLarge : found ? Code::kOk : Code::kNotFound;
-  }
-
-  /// Visits the entries until `visit` returns false. False if the budget was used up before that.
-  bool Visit(const api::KeySpan& keys, TxnBudget* budget,
-             const std::function<bool(const EntryView&)>& visit) {
-    bool within = true;
-    store_->ScanViews(keys, [&](const EntryView& entry) {
-      within = budget->Take(entry);
-      return within && visit(entry);
-    });
-    return within;
   }
 
   /// Adds the entry to the results, if there is room. A part has no gaps: it ends at the first entry that
@@ -310,7 +284,7 @@ class TransactionRun::Run {
   std::size_t place_;
   Store::At at_;
   Revision compacted_;
-  ClusterVersion version_;
+  bool is_first_version_;
   const Skips* skips_;
   Store* store_;
   Leases* leases_;

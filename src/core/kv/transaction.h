@@ -6,7 +6,6 @@
 
 #include "api/transaction.h"
 #include "base/common/status.h"
-#include "base/common/version.h"
 #include "core/kv/changes.h"
 #include "core/kv/key_budget.h"
 #include "core/kv/leases.h"
@@ -17,8 +16,8 @@ namespace cairn::kv {
 
 struct Applied {
   /// kOk; kConditionFailed if a comparison did not hold, so that the operations in `otherwise` ran;
-  /// kTooLarge if nothing was applied, because comparisons have more than kMaxTxnKeys keys (at cluster version 1
-  /// with those of the deletes; there also if a lease has too many); kNoLease if nothing was applied, because a
+  /// kTooLarge if nothing was applied, because comparisons have more than kMaxTxnKeys keys or a limit of
+  /// first_version.h is exceeded; kNoLease if nothing was applied, because a
   /// put names a lease that does not exist for the author; likewise kNotFound for a put that keeps what an absent
   /// key has, and kCompacted and kFutureRevision for a get at a revision.
   Code code = Code::kOk;
@@ -36,7 +35,7 @@ class TransactionRun {
     std::size_t place = 0;             ///< and its place in the block.
     Store::At at = {};                 ///< Changes get this revision and slot.
     Revision compacted = 0;            ///< The first revision that can be read.
-    ClusterVersion version = kFirstVersion;
+    bool is_first_version = false;     ///< The rules of first_version.h apply.
     const Skips* skips = nullptr;
     Store* store = nullptr;
     Leases* leases = nullptr;

@@ -23,7 +23,7 @@ TEST(ChangesTest, ABlockIsReadWithItsEffects) {
   Effects effects(&table);
   effects.Begin(7, 10);
   effects.Nothing(1);
-  effects.BeginTransaction(2, false, kFirstVersion);
+  effects.BeginTransaction(2, false, /*is_first_version=*/true);
   effects.Deleted("a", {2, 1});
   effects.Deleted("b", {3, 1});
   EXPECT_EQ(effects.EndDelete(), 2U);

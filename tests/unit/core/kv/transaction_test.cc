@@ -26,7 +26,7 @@ class TransactionTest : public ::testing::Test {
                                      0,
                                      {9, revision_ + 1},
                                      compacted_,
-                                     version_,
+                                     is_first_version_,
                                      &skips_,
                                      &store_,
                                      &leases_,
@@ -47,7 +47,7 @@ class TransactionTest : public ::testing::Test {
   Revision revision_ = 1;
   Revision compacted_ = 0;
   Skips skips_{&table_};
-  ClusterVersion version_ = kFirstVersion;
+  bool is_first_version_ = true;
 };
 
 TEST_F(TransactionTest, RunsOneBranchAsAWhole) {
@@ -165,7 +165,7 @@ TEST_F(TransactionTest, DoesWhatTheModelDoes) {
                                                            0,
                                                            {slot, before + 1},
                                                            0,
-                                                           kFirstVersion,
+                                                           /*is_first_version=*/true,
                                                            &skips,
                                                            &store,
                                                            &leases,
@@ -221,7 +221,7 @@ TEST_F(TransactionTest, GetsHaveALimitOfTheirOwnWhateverIsDeleted) {
 }
 
 TEST_F(TransactionTest, AtTheSecondVersionOnlyDeletesHaveNoLimit) {
-  version_ = kSecondVersion;
+  is_first_version_ = false;
   Fill(kMaxTxnKeys + 1);
   const api::KeySpan all{"key", "kez"};
   EXPECT_EQ(

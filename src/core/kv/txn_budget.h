@@ -1,0 +1,37 @@
+#pragma once
+// Bounds the keys and bytes that one transaction may visit.
+
+#include <cstdint>
+#include <functional>
+
+#include "base/common/limits.h"
+#include "core/kv/store.h"
+
+namespace cairn::kv {
+
+struct TxnBudget {
+  std::int64_t keys = kMaxTxnKeys;
+  std::int64_t bytes = kMaxTxnBytes;
+
+  /// Returns false if the entry exceeds the budget. Values count whether or not they are loaded, because
+  /// nodes differ in where they keep them (R11).
+  bool Take(const EntryView& entry) {
+    bytes -= static_cast<std::int64_t>(entry.key.size() + ValueSize(entry.record));
+    return --keys >= 0 && bytes >= 0;
+  }
+
+  /// Visits the entries until `visit` returns false. Returns false if the budget was used up before that.
+  bool Visit(const Store& store, const api::KeySpan& span,
+             const std::function<bool(const EntryView&)>& visit) {
+    bool within = true;
+    store.ScanViews(span, [&](const EntryView& entry) {
+      within = Take(entry);
+      return within && visit(entry);
+    });
+    return within;
+  }
+};
+
+inline constexpr TxnBudget kNoLimit = {INT64_MAX, INT64_MAX};
+
+}  // namespace cairn::kv
