@@ -1,4 +1,4 @@
-"""From cluster version 2 on, a delete and the end of a lease of any size take one revision."""
+"""A delete and the end of a lease of any size take one revision."""
 
 import base64
 import http.client
@@ -17,9 +17,9 @@ def base64_of(text):
 class LargeDeletes(ProcessTest):
     keys = [f"many/{number:05}" for number in range(KEYS)]
 
-    def form(self, size, version=2):
+    def form(self, size):
         self.cluster = self.make_cluster(size, etcd=True)
-        return self.cluster.form(lambda _: ["env", f"CAIRN_CLUSTER_VERSION={version}"])
+        return self.cluster.form()
 
     def ask(self, path, request, node=1):
         port = self.cluster.etcd_port(node)
@@ -82,18 +82,3 @@ class LargeDeletes(ProcessTest):
         before = self.fill()
         deleted = self.cluster.cairn("del", "many/", "--prefix", "--json").json
         self.assertEqual((deleted["deleted"], deleted["revision"]), (KEYS, before + 1), deleted)
-
-    def test_at_the_first_version_a_large_range_is_deleted_in_steps(self):
-        cluster = self.form(1, version=1)
-        self.fill()
-        refused = cluster.cairn("del", "many/", "--prefix", "--prev")
-        self.assertEqual(refused.code, 2, refused)
-        self.assertIn("cairn upgrade", refused.err)
-        deleted = cluster.cairn("del", "many/", "--prefix", "--json").json
-        self.assertEqual((deleted["deleted"], deleted["steps"]), (KEYS, 9))
-        self.assertEqual(self.count(), "0\n")
-        for number in range(9):
-            put = cluster.cairn("put", f"big/{number}", "-", stdin=bytes(1 << 20))
-            self.assertEqual(put.code, 0, put)
-        deleted = cluster.cairn("del", "big/", "--prefix", "--json").json
-        self.assertEqual((deleted["key"], deleted["deleted"], deleted["steps"]), ("big/", 9, 2))

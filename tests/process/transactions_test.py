@@ -113,7 +113,7 @@ class Transactions(SharedClusterTest):
             self.assertEqual(self.txn(json.dumps({"then": puts})).code, 0)
         self.can_be_read_backwards("many/")
         deleted = self.cluster.cairn("del", "many/", "--prefix", "--json").json
-        self.assertEqual((deleted["deleted"], deleted["steps"]), (5120, 1))
+        self.assertEqual(deleted["deleted"], 5120)
         self.assertEqual(self.cluster.cairn("get", "many/", "--prefix", "--count").text, "0\n")
         self.assertEqual(self.cluster.cairn("del", "many/", "--prefix").code, 3)
 

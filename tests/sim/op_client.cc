@@ -179,10 +179,8 @@ void OpClient::Transact(OpDriver* driver) {
 }
 
 void OpClient::DeleteRange(OpDriver* driver) {
-  using Steps = ops::DeleteRange::Steps;
-  const auto op = std::make_shared<ops::DeleteRange>(
-      &session_, api::TxnDelete{{"w", "z"}, true},
-      random_.Chance(0.5) ? Steps::kAlways : Steps::kIfNeeded, AnyTerms());
+  const auto op =
+      std::make_shared<ops::DeleteRange>(&session_, api::TxnDelete{{"w", "z"}, true}, AnyTerms());
   const auto entries = std::make_shared<std::vector<api::Entry>>();
   driver->Run(
       op, [op, entries] { AppendPlain(op->entries(), entries.get()); },
@@ -192,14 +190,6 @@ void OpClient::DeleteRange(OpDriver* driver) {
           answer.value = api::EncodeResult({true, {{op->deleted(), false, *entries}}});
         } else {
           answer.value.clear();
-        }
-        if (op->status().ok() && op->in_steps()) {
-          // The step itself has asked for no entries.
-          answer.value = api::EncodeResult({true, {{op->deleted()}}});
-          answers_->AddScan(
-              {.from = "w", .to = "z", .shape = {.counts = true}},
-              {.revision = answer.revision - (op->deleted() > 0 ? 1 : 0), .count = op->deleted()},
-              *entries);
         }
         if (!op->applied() || op->status().code() == Code::kUnavailable ||
             op->status().code() == Code::kUnknownOutcome) {

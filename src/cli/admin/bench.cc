@@ -188,7 +188,7 @@ Status Bench::DeleteKeys() {
   load::LoadWork::SetKey(command_.keys - 1, &last);
   client::Client client(file_, {.timeout = options_.timeout}, streams_.environment(file_));
   ops::DeleteRange op(client.FreshSession(), {.keys = {first, api::KeyAfter(last)}},
-                      ops::DeleteRange::Steps::kIfNeeded, client.PatientTerms());
+                      client.PatientTerms());
   const client::OperationResult result = client.Drive(op, [] { return true; });
   return result.ok() ? Status::Ok()
                      : Status::Other(

@@ -143,9 +143,6 @@ int SayChange(const Invocation& verb, const std::string& op, const std::string& 
                         : done.lost  ? text::Json(nullptr)
                                      : text::Json(part.count);
     }
-    if (done.steps) {
-      json["steps"] = *done.steps;
-    }
     json[result.code == Code::kConditionFailed ? "current" : "previous"] =
         done.lost ? text::Json(nullptr) : EntriesJson(part.entries);
     if (result.ok() && lease != 0) {
@@ -167,22 +164,6 @@ int SayChange(const Invocation& verb, const std::string& op, const std::string& 
   if (result.ok() && !done.missing.ok()) {
     *verb.streams.err << "cairn " << op << ": " << done.missing.message() << "\n";
     return ExitCodeOfTxn(verb, done);
-  }
-  return ExitCodeOfWrite(verb, result);
-}
-
-int SaySteps(const Invocation& verb, const std::string& from, const ops::DeleteRange& op,
-             const client::OperationResult& result) {
-  const std::string what = std::to_string(op.deleted()) + " keys deleted in " +
-                           std::to_string(op.steps()) + " steps, each of which is one transaction";
-  if (verb.json) {
-    text::Json json = OperationJson({"del", from, {}}, result, false);
-    json["deleted"] = op.deleted();
-    json["steps"] = op.steps();
-    *verb.streams.out << text::Dump(json) << "\n";
-  } else {
-    *verb.streams.err << (result.ok() ? what : "cairn del: " + result.message + "; " + what)
-                      << "\n";
   }
   return ExitCodeOfWrite(verb, result);
 }
@@ -280,9 +261,8 @@ int RunDelIf(const Invocation& verb, const std::string& key, const Condition& co
 
 int RunDelRange(const Invocation& verb, const std::string& from, const std::string& to,
                 bool previous) {
-  using Steps = ops::DeleteRange::Steps;
   ops::DeleteRange op(verb.client->FreshSession(), {.keys = {from, to}, .previous = previous},
-                      previous ? Steps::kNone : Steps::kIfNeeded, verb.client->PatientTerms());
+                      verb.client->PatientTerms());
   api::TxnPart part;
   client::OperationResult result = verb.client->Drive(op, [&] {
     std::ranges::move(op.entries(), std::back_inserter(part.entries));
@@ -293,25 +273,15 @@ int RunDelRange(const Invocation& verb, const std::string& from, const std::stri
     result.revision = op.answer().revision;
     result.leader = op.answer().leader;
   }
-  if (op.in_steps()) {
-    return SaySteps(verb, from, op, result);
-  }
   if (!result.ok() && op.applied()) {
     const Status unread = Status::Other(
         "the keys were deleted, but their values can't be read now: " + result.message +
         "; `cairn get --at " + std::to_string(op.answer().revision - 1) + "` reads them");
     return AfterWrite(verb.streams, true, Reject(verb, "del", unread));
   }
-  if (result.code == Code::kTooLarge) {
-    return Reject(
-        verb, "del",
-        Status::Usage("the range is too large for a transaction at cluster version 1: leave out "
-                      "--prev, choose a smaller range, or run `cairn upgrade`"));
-  }
   part.count = op.deleted();
-  return SayChange(
-      verb, "del", from, true,
-      {.result = std::move(result), .returned = {.parts = {std::move(part)}}, .steps = op.steps()});
+  return SayChange(verb, "del", from, true,
+                   {.result = std::move(result), .returned = {.parts = {std::move(part)}}});
 }
 
 int RunTxn(const Invocation& verb, const std::string& text) {

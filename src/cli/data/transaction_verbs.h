@@ -27,7 +27,6 @@ struct TxnOutcome {
   bool lost = false;    ///< A late retry was answered, and the node no longer had `returned`.
   bool wrote = false;   ///< A key was put or deleted. With `lost`, any write of the branch counts.
   Status missing = {};  ///< Not ok if `returned` lacks entries that the transaction asked for.
-  std::optional<std::uint64_t> steps = {};  ///< Of the delete of a range: applied transactions.
 };
 
 /// Decodes the result of a transaction. If the transaction wrote nothing, also reads the entries that

@@ -129,7 +129,7 @@ Client::Reply Client::DelRange(const Keys& keys, std::uint64_t* deleted) {
   std::uint64_t count = 0;
   impl_->Do([&](client::Client& client) {
     ops::DeleteRange op(client.FreshSession(), {.keys = {keys.key, keys.end}},
-                        ops::DeleteRange::Steps::kIfNeeded, client.PatientTerms());
+                        client.PatientTerms());
     reply = ReplyOf(client.Drive(op, [] { return true; }));
     reply.slot = op.answer().slot;
     reply.revision = op.answer().revision;

@@ -161,14 +161,7 @@ TEST(Transact, SendsNothingThatBreaksALimit) {
   EXPECT_EQ(node.calls, 0);
 }
 
-/// More bytes than one transaction may delete.
-void FillBeyondATransaction(FakeNode* node) {
-  for (int i = 0; i < 10; ++i) {
-    node->Put(KeyOf(i), std::string(kMaxTxnBytes / 8, 'v'));
-  }
-}
-
-TEST(DeleteRange, TakesOneTransactionIfItCan) {
+TEST(DeleteRange, TakesOneTransaction) {
   FakeNode node;
   FillT(&node);
   const Entries due = node.Present();
@@ -180,51 +173,15 @@ TEST(DeleteRange, TakesOneTransactionIfItCan) {
   }
 }
 
-TEST(DeleteRange, TakesStepsIfItMust) {
+TEST(DeleteRange, DeletesNothingIfALeaderOfVersion1RefusesTheRange) {
   FakeNode node;
-  FillBeyondATransaction(&node);
-  const Entries due = node.Present();
-  node.Put("z", "stays");
-  DeleteRange never(&node.session, {{"k", "l"}}, DeleteRange::Steps::kNone);
-  node.Drain(&never);
-  EXPECT_EQ(never.status().code(), Code::kTooLarge);
-  DeleteRange del(&node.session, {{"k", "l"}, true});
-  for (int pass = 0; pass < 2; ++pass, del.Restart()) {
-    EXPECT_TRUE(node.Drain(&del) == due);
-    EXPECT_TRUE(del.status().ok());
-    EXPECT_EQ(del.deleted(), 10U);
-    EXPECT_EQ(del.steps(), 2U);
+  for (int i = 0; i < 10; ++i) {
+    node.Put(KeyOf(i), std::string(kMaxTxnBytes / 8, 'v'));
   }
-  EXPECT_EQ(node.Present().size(), 1U);
-}
-
-TEST(DeleteRange, NeverSaysNotAppliedAfterAStep) {
-  for (const Code code : {Code::kFull, Code::kDenied, Code::kCompacted}) {
-    FakeNode node;
-    FillBeyondATransaction(&node);
-    const Revision before = node.revision();
-    node.before = [&](const api::CallBody&) {
-      return node.revision() > before ? std::optional(api::Answer{code, "refused", 0, {}})
-                                      : std::nullopt;
-    };
-    DeleteRange del(&node.session, {{"k", "l"}});
-    node.Drain(&del);
-    EXPECT_EQ(del.status().code(), Code::kUnknownOutcome);
-    EXPECT_EQ(del.status().message(), "refused");
-  }
-}
-
-TEST(DeleteRange, NeverSaysUnavailableAfterAStep) {
-  FakeNode node;
-  FillBeyondATransaction(&node);
-  const Revision before = node.revision();
-  node.before = [&](const api::CallBody&) {
-    return node.revision() > before ? std::optional(Unavailable()) : std::nullopt;
-  };
   DeleteRange del(&node.session, {{"k", "l"}});
   node.Drain(&del);
-  EXPECT_EQ(del.status().code(), Code::kUnknownOutcome);
-  EXPECT_EQ(del.deleted(), 10 - node.Present().size());
+  EXPECT_EQ(del.status().code(), Code::kTooLarge);
+  EXPECT_EQ(node.Present().size(), 10U);
 }
 
 }  // namespace
