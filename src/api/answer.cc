@@ -25,9 +25,7 @@ std::string DescribeOutcome(Code code, std::optional<Op> op) {
     case Code::kTooLarge:
       return "nothing was applied: the ranges of a transaction may have " +
              std::to_string(kMaxTxnKeys) + " keys of " + std::to_string(kMaxTxnBytes >> 20) +
-             " MiB to compare; until `cairn upgrade`, keys to delete count, too, and a lease may "
-             "have " +
-             std::to_string(kMaxLeaseKeys) + " keys";
+             " MiB to compare";
     case Code::kUnknownOutcome:
       return "the cluster no longer remembers this client's session: the request may or may not "
              "have been applied; repeat it only with a condition";

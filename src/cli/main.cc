@@ -115,9 +115,8 @@ void AddServer(CLI::App* app, cairn::cli::ServerCommand* command, int* exit_code
       ->type_name("ADDRESS")
       ->envname("CAIRN_LISTEN");
   server
-      ->add_option("--cluster-version", command->forms,
-                   "Form a new cluster with at most this version, so that older releases can "
-                   "still run it; no effect on an existing cluster (default: 5)")
+      ->add_option("--cluster-version", command->cluster_version,
+                   "Has no effect: every cluster runs at version 5")
       ->check(CLI::Range(cairn::kFirstVersion, cairn::kNewestVersion).description(""))
       ->type_name("N")
       ->envname("CAIRN_CLUSTER_VERSION");

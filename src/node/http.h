@@ -29,7 +29,6 @@ struct Surroundings {
   std::string dev_listen = {};  ///< Where `cairn dev --listen` opens the HTTP and etcd ports.
   /// Set if `cairn crashtest` has started the node: its etcd ports besides that of the cluster file.
   std::optional<std::vector<std::uint16_t>> crash_test_ports = std::nullopt;
-  ClusterVersion forms = kNewestVersion;  ///< The greatest cluster version of a new cluster.
   std::uint64_t checkpoint_bytes =
       0;                     ///< The least bytes of blocks between checkpoints; 0: the default.
   std::string archive = {};  ///< The folder for pruned blocks (checkpoints/archive.h); empty: none.

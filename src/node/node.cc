@@ -450,6 +450,9 @@ void Node::SayWhatChanged() {
   member_news_.Look(replica_.members());
   api::ReplicaStatus status = replica_.Report();
   changed_(status);
+  if (status.applied > 0 && std::exchange(version_, status.version) < status.version) {
+    spdlog::info("the cluster version is now {}", status.version);
+  }
   const bool is_recovering = recovery_.is_running();
   recovery_.Poll(status, replica_now_);
   situation_news_.Log(status, is_recovering, replica_now_);

@@ -140,6 +140,7 @@ class Node {
   MemberNews member_news_;
   std::optional<Hash> formed_;  // the hash of block 1, once it is decided
   Slot dismissed_at_ = 0;       // the slot of its removal, by the last notice of a member
+  ClusterVersion version_ = kNewestVersion;  // at the last poll with an applied block
   bool key_checked_ = false;
   ClockWatch clock_;
   PeerWatch watch_;

@@ -67,7 +67,6 @@ replica::Options ReplicaOptions(const config::Cluster& cluster, const DurableSta
   replica::Options options = replica::DefaultOptions(identity.node, identity.incarnation,
                                                      memory.genesis.nodes, system::RandomBits());
   options.listed = config::TableEntriesOf(cluster);
-  options.forms = surroundings.forms;
   if (surroundings.checkpoint_bytes != 0) {
     options.checkpoint_bytes = surroundings.checkpoint_bytes;
   }

@@ -1,17 +1,10 @@
 """Test cases over clusters: what was started is ended, and a failure shows what the nodes said."""
 
-import os
 import sys
 import unittest
-import unittest.mock
 
 from harness.cluster import Cluster, slow_clock, wait_until
 from harness.stalls import repeat_after_stalls
-
-
-def at_cluster_version(version):
-    """Decorates a test or a class, so that the clusters of its test methods form at `version`."""
-    return unittest.mock.patch.dict(os.environ, CAIRN_TEST_CLUSTER_VERSION=str(version))
 
 
 def report_of(cluster, node_id):

@@ -112,8 +112,6 @@ def clean_environment(**variables):
     nothing of the clusters that they meet, unless $XDG_STATE_HOME is among these."""
     kept = {name: value for name, value in os.environ.items() if not name.startswith("CAIRN_")}
     kept["XDG_STATE_HOME"] = os.devnull
-    if version := os.environ.get("CAIRN_TEST_CLUSTER_VERSION"):
-        kept["CAIRN_CLUSTER_VERSION"] = version
     return {**kept, **{name: str(value) for name, value in variables.items()}}
 
 

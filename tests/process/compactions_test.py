@@ -1,8 +1,7 @@
-"""RocksDB's compactions: they wait for free space, and reads of deleted keys start them."""
+"""RocksDB's compactions: a metric shows their backlog, and reads of deleted keys start them."""
 
 from harness.case import ProcessTest
 from harness.cluster import wait_until
-from harness.small_disk import MIB, RESERVE, Forbidden, SmallDisk
 from process.space_test import TIMEOUT, Writes, metric, space_of
 
 
@@ -13,36 +12,13 @@ class Compactions(Writes, ProcessTest):
         self.cluster.start()
         self.cluster.leader()
 
-    def test_a_compaction_that_does_not_fit_waits_and_a_prune_frees_its_input(self):
-        self.cluster = cluster = self.make_cluster(1, http=True)
-        cluster.server_words = ("--cluster-version", "4")  # Its ledger's tables overlap.
-        try:
-            disk = SmallDisk(cluster[1].data)
-        except Forbidden as reason:
-            self.skipTest(f"no small disks here: {reason}")
-        self.addCleanup(disk.unmount)
-        cluster.form()
-        for _ in range(3):
-            self.write(24, 500_000)
+    def test_a_metric_counts_the_tables_that_wait_for_a_compaction(self):
+        self.cluster = cluster = self.make_cluster(1, http=True).form()
+        for _ in range(2):  # The state's first table does not stay at level 0.
+            cluster.put("key", "value")
             self.restart()
-        ledger = cluster[1].data / "ledger"
-        tables = set(ledger.glob("*.sst"))
-        self.assertEqual(len(tables), 3)
-        cluster.put("stays", "value")
-        disk.fill(RESERVE // 2 + 20 * MIB)
-        self.restart()  # The fourth table starts a compaction.
-        cluster[1].await_rocksdb()
-        self.assertLess(tables, set(ledger.glob("*.sst")), "36 MB were copied into 20 MiB")
-        level0 = 'cairn_level0_tables{part="ledger"}'
-        wait_until("the metric shows them", lambda: metric(cluster, 1, level0) == 4)
-
-        self.ok("del", "big/", "--prefix")
-        self.ok("prune", "--yes")
-        self.assertLess(space_of(ledger), 8 * MIB)
-        self.assertEqual(metric(cluster, 1, "cairn_background_errors_total"), 0)
-        self.assertEqual(cluster.get("stays"), b"value")
-        cluster.stop()
-        cluster.verify_all()
+        wait_until("the metric shows the state's table",
+                   lambda: metric(cluster, 1, 'cairn_level0_tables{part="state"}') > 0)
 
     def test_a_read_of_a_drained_queue_removes_its_tombstones_from_the_files(self):
         self.cluster = cluster = self.make_cluster(1).form()

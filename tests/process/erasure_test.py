@@ -39,10 +39,8 @@ class Erasure(ProcessTest):
         self.cluster.start()
         self.cluster.leader()
 
-    def assert_erases(self, nodes, size, *server_words):
-        cluster = self.cluster = self.make_cluster(nodes)
-        cluster.server_words = server_words
-        cluster.form()
+    def assert_erases(self, nodes, size):
+        cluster = self.cluster = self.make_cluster(nodes).form()
         kept = {f"kept/{number}": self.put(f"kept/{number}", size) for number in range(12)}
         secrets = [self.put("deleted", size), self.put("replaced", size), self.put("shrunk", size)]
         self.restart()
@@ -85,9 +83,6 @@ class Erasure(ProcessTest):
 
     def test_large_values_are_gone_from_all_files(self):
         self.assert_erases(1, LARGE)
-
-    def test_large_values_are_gone_from_all_files_at_cluster_version_4(self):
-        self.assert_erases(1, LARGE, "--cluster-version", "4")
 
     def test_a_node_that_was_down_erases_when_it_is_back_and_only_once(self):
         cluster = self.cluster = self.make_cluster(3).form()

@@ -65,12 +65,10 @@ class BlocksInRocksDb(ProcessTest):
 
 
 class LargeValues(ProcessTest):
-    def form(self, size, *server_words):
+    def form(self, size):
         """Returns a stopped cluster whose states have all values. The ledgers have them in their
         logs, until a start moves them into tables."""
-        self.cluster = self.make_cluster(size, etcd=True)
-        self.cluster.server_words = server_words
-        self.cluster.form()
+        self.cluster = self.make_cluster(size, etcd=True).form()
         # LZ4 leaves random Base64 as it is, so a test can find a value in a file.
         self.values = {str(key): base64.b64encode(random.randbytes(SIZE * 3 // 4)).decode()
                        for key in range(KEYS)}
@@ -115,8 +113,8 @@ class LargeValues(ProcessTest):
                              [f"{folder}-1"])
         self.cluster.verify_all()
 
-    def test_counts_and_key_lists_read_no_values_at_cluster_version_5(self):
-        cluster = self.form(1, "--cluster-version", "5")
+    def test_counts_and_key_lists_read_no_values(self):
+        cluster = self.form(1)
         self.start_and_await_scrub()
         pid = cluster[1].process.pid
 
@@ -141,12 +139,7 @@ class LargeValues(ProcessTest):
         self.assertGreater(read_by_the_loop() - before, KEYS * SIZE)
 
     def test_a_read_finds_a_rotten_value_and_its_node_rebuilds_the_state(self):
-        self.assert_rebuilds_the_state(self.form(3)[1])
-
-    def test_a_read_finds_a_rotten_value_at_cluster_version_4(self):
-        self.assert_rebuilds_the_state(self.form(1, "--cluster-version", "4")[1])
-
-    def assert_rebuilds_the_state(self, node):
+        node = self.form(3)[1]
         self.start_and_await_scrub()
         (blob,) = self.rot(node, "4", "state")
         self.assertEqual(blob.suffix, ".blob")

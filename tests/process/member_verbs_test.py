@@ -232,16 +232,6 @@ class MemberRefusals(ProcessTest):
         self.assertEqual([each["id"] for each in shell.ask("member list")["members"]], [1, 2])
         shell.close()
 
-    def test_below_the_gate_the_members_are_fixed(self):
-        cluster = self.make_cluster(2)
-        cluster.server_words = ("--cluster-version", "3")
-        steady_leader(cluster.form())
-        self.assertIn("the members can't change", cluster.member("list").text)
-        self.assertIn("needs cluster version 4", refusal(cluster, 2, "remove", 2))
-        cairn(cluster, "upgrade")
-        cluster.remove(2)
-        self.assertEqual(cluster.members(), {1: "voter"})
-
 
 class MemberRefusalsWithOneLeader(ProcessTest):
     def test_a_second_change_waits_for_the_first_and_a_signal_ends_only_the_wait(self):

@@ -4,7 +4,7 @@ import secrets
 import shutil
 import subprocess
 
-from harness.case import ProcessTest, at_cluster_version, steady_leader
+from harness.case import ProcessTest, steady_leader
 from harness.cluster import wait_until
 
 
@@ -95,8 +95,3 @@ class NewestBlock(ProcessTest):
         new = node.says(r"no other node sends it.*It has the new incarnation (\w+)")[1]
         wait_until("it is readmitted", lambda: new in cluster.cairn("chain").text)
         self.assertEqual(cluster.get("key"), b"decided")
-
-
-@at_cluster_version(4)
-class NewestBlockAtVersion4(NewestBlock):
-    """The ledger has only one column family."""

@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 from harness import power_loss
-from harness.case import ProcessTest, at_cluster_version
+from harness.case import ProcessTest
 from harness.load import Shell, Writer, unique_puts
 
 _WRITER = """
@@ -209,8 +209,3 @@ class PowerLoss(ProcessTest):
             self.assertFalse(list(node.data.glob("quarantine/*")), "a lost tail is no damage")
         cluster.stop()
         cluster.verify_all()
-
-
-@at_cluster_version(4)
-class PowerLossAtVersion4(PowerLoss):
-    """The ledger has only one column family."""

@@ -181,9 +181,7 @@ class Restore(_RestoreCase):
 
 class RestoreOptions(ProcessTest):
     def setUp(self):
-        self.cluster = self.make_cluster(1, etcd=True)
-        self.cluster.server_words = ("--cluster-version", "4")
-        self.cluster.form()
+        self.cluster = self.make_cluster(1, etcd=True).form()
         self.good, self.bad = (self.cluster.put("k", value) for value in ("good", "bad"))
         self.backup, self.out = self.cluster.directory / "backup", self.cluster.directory / "out"
         self.ok("backup", self.backup)
@@ -255,24 +253,14 @@ class RestoreOptions(ProcessTest):
         self.assertEqual(revisions, sorted(set(revisions)))
         self.assertLess(revisions[-1], 10**14)
 
-    def test_new_directories_stay_at_version_4_until_the_upgrade(self):
-        export = self.ok("export").out
-        for words in (("restore", self.backup), self.recover,
-                      ("import", "-", "--cluster-version", "4")):
-            self.rebuild(*words, stdin=export)
-            self.assertEqual(self.cluster.status()["cluster_version"], 4)
-        self.ok("upgrade")
-        self.rebuild(*self.recover)
-        self.assertEqual(self.cluster.status()["cluster_version"], 5)
-
-    def test_an_import_has_version_5_whatever_the_source_had(self):
+    def test_an_import_has_version_5_although_version_4_is_requested(self):
         value = b"x" * 100_000
         self.ok("put", "large", "-", stdin=value)
         export = self.ok("export").out
         refused = self.cluster.cairn("import", "-", "--cluster-version", "3", "--out", self.out,
                                      stdin=export)
         self.assertEqual((refused.code, self.out.exists()), (2, False), refused)
-        self.rebuild("import", "-", stdin=export)
+        self.rebuild("import", "-", "--cluster-version", "4", stdin=export)
         self.assertEqual(self.cluster.status()["cluster_version"], 5)
         self.assertEqual(self.cluster.get("large"), value)
         self.cluster.stop()
@@ -281,13 +269,10 @@ class RestoreOptions(ProcessTest):
     def test_restored_blocks_bypass_the_log_of_rocksdb(self):
         value = b"x" * 100_000
         self.ok("put", "large", "-", stdin=value)
-        for _ in range(2):
-            self.ok("restore", "-", "--out", self.out, stdin=self.ok("backup", "-").out)
-            logs = b"".join(log.read_bytes() for log in self.out.glob("node1/ledger/*.log"))
-            self.assertTrue(logs and value[:1000] not in logs)
-            self.ok("verify", self.out / "node1")
-            shutil.rmtree(self.out)
-            self.ok("upgrade")
+        self.ok("restore", "-", "--out", self.out, stdin=self.ok("backup", "-").out)
+        logs = b"".join(log.read_bytes() for log in self.out.glob("node1/ledger/*.log"))
+        self.assertTrue(logs and value[:1000] not in logs)
+        self.ok("verify", self.out / "node1")
 
 
 class RestoreEras(_RestoreCase):

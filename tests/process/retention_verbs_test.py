@@ -102,13 +102,8 @@ class RetentionVerbs(ProcessTest):
         archive.mkdir()
         wait_until("the base moves", lambda: report_of(cluster, 1)["base"])
 
-    def test_the_page_about_disks_holds_and_needs_version_3(self):
-        cluster = self.cluster = self.make_cluster(1)
-        cluster.server_words = ("--cluster-version", "2")
-        cluster.form()
-        for words in (("retain", "compacted"), ("prune", "--yes")):
-            self.assertIn("needs cluster version 3", self.cairn(*words, code=2).err)
-        self.assertRegex(self.cairn("upgrade").text, "^cluster version 5 from")
+    def test_the_page_about_disks_holds(self):
+        cluster = self.cluster = self.make_cluster(1).form()
         text = page("operate/disk.md")
         examples = section(text, "Choose a policy") + section(text, "Prune once")
         commands = re.findall(r"(?m)^    cairn ([^#\n]*)(?:# (.*))?", examples)

@@ -7,7 +7,7 @@ import secrets
 import shutil
 import signal
 
-from harness.case import ProcessTest, at_cluster_version
+from harness.case import ProcessTest
 from harness.cluster import wait_until
 from harness.load import Writer, unique_puts
 from harness.rot import flip, flip_in_index, flip_in_value, head_tables, table_of
@@ -47,20 +47,6 @@ class Rot(ProcessTest):
         self.node.says("leads")
         self.node.await_rocksdb()
         self.node.stop()
-
-    def merge_tables(self):
-        """Empties level 0 if the next start could begin a compaction. A start turns the
-        log into a table, and the fourth table begins one. Version 5 compacts no blocks."""
-        def tables():
-            return set(self.node.data.glob("ledger/*.sst"))
-
-        before = tables()
-        while len(before) > 2 and before <= tables() and not head_tables(self.node.data / "ledger"):
-            self.node.start()
-            self.cluster.put("next table", "value")
-            self.cluster.settle(*self.cluster.nodes)
-            self.node.await_rocksdb()
-            self.node.stop()
 
     def lose_the_older_table(self):
         """The newer one has the head, which tells what the node has promised."""
@@ -181,7 +167,6 @@ class Rot(ProcessTest):
         self.assertIn(str(guard), done.err)
         self.assert_becomes_somebody_new()
 
-    @at_cluster_version(5)
     def test_a_node_that_lost_the_table_of_its_head_does_not_use_an_older_head(self):
         self.form()
         head_tables(self.node.data / "ledger")[-1].unlink()
@@ -190,7 +175,6 @@ class Rot(ProcessTest):
         self.assertEqual(self.verify().code, 6)
         self.assert_becomes_somebody_new()
 
-    @at_cluster_version(5)
     def test_a_node_that_lost_all_blocks_but_not_its_head_keeps_its_incarnation(self):
         self.form()
         table_of(self.node.data / "ledger").unlink()
@@ -199,13 +183,6 @@ class Rot(ProcessTest):
         self.node.says("leads")
         self.assert_whole()
         self.assert_same_life()
-
-    @at_cluster_version(4)
-    def test_a_node_that_lost_its_newest_table_becomes_somebody_new_and_is_readmitted(self):
-        self.form()
-        table_of(self.node.data / "ledger").unlink()
-        self.assertEqual(self.verify().code, 6)
-        self.assert_becomes_somebody_new()
 
     def assert_becomes_somebody_new(self):
         self.node.start()
@@ -220,7 +197,6 @@ class Rot(ProcessTest):
         """`damage` changes a table in the running node's ledger, and returns its path."""
         # So long a chain that the first pass, from the newest block down, takes a while.
         self.form(large_puts, each=180)
-        self.merge_tables()  # A compaction could replace the damaged table with a sound copy.
         self.node.start()
         self.node.says("listens on")
         self.node.signal(signal.SIGSTOP)  # The search may take longer than that pass.
@@ -247,26 +223,3 @@ class Rot(ProcessTest):
             return table
 
         self.assert_scrub_finds(damage)
-
-    @at_cluster_version(4)  # Version 5 does not compact these tables.
-    def test_damage_that_a_compaction_meets_within_a_commit_is_salvaged_by_the_next_start(self):
-        self.form(large_puts, each=60)
-        ledger = self.node.data / "ledger"
-        self.assertEqual(len(list(ledger.glob("*.sst"))), 1)
-        other = next(n for n in self.cluster.nodes if n != self.node.id)
-        for number in range(3):  # with the fourth table a compaction begins
-            self.node.start()
-            self.cluster.settle(*self.cluster.nodes)
-            self.cluster.put(f"table {number}", "one more")
-            self.cluster.settle(*self.cluster.nodes)
-            self.node.stop()
-        flip(table_of(ledger), 0.01)
-        self.node.start()
-        writer = Writer(self.cluster, other, unique_puts("during"))
-        salvaged = "the damaged one was moved to .*quarantine/ledger-1"
-        self.node.says(salvaged)
-        self.node.says("leads")
-        writer.wait_for(20)
-        writer.finish()
-        self.assert_whole()
-        self.assert_same_life()

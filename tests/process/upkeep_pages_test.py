@@ -135,13 +135,12 @@ class UpkeepPages(ProcessTest):
         self.assertEqual(cluster.get("color"), b"green")
 
     def test_an_upgrade_prints_what_the_page_says(self):
-        self.cluster.server_words = ("--cluster-version", "1")
         steady_leader(self.cluster.form())
         done = hand_over(lambda: self.run_script(commands_in("upgrades", "One node at a time")))
         self.assertEqual(done.code, 0, done)
         self.assertIn("node 2 leads", done.text)
         steady_leader(self.cluster)
-        script = commands_in("upgrades", "Raise the cluster version")
+        script = commands_in("upgrades", "The cluster version")
         said = self.shell(script)
         for comment in re.findall(r"# (.*)", script):
-            self.assertIn(comment.removesuffix("8,412"), said)
+            self.assertIn(comment, said)

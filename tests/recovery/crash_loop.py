@@ -107,10 +107,6 @@ class Loop:
     def play(self, number, fault):
         """One round; returns its report."""
         say = lambda words: self.terminal.progress(f"round {number} {fault}: {words}")
-        # Round 1 runs at the version of a new cluster, to which a later restore can go back.
-        if number > 1:
-            done = self.cluster.cairn("upgrade", "--timeout", "30")
-            assert done.code == 0, done
         say("the clients warm up")
         assert self.load.wait_for(WARM_UP), "the cluster stopped serving before the fault"
         before = self.load.begin_round()

@@ -7,28 +7,16 @@ import time
 from harness.case import report_of
 from harness.cluster import hand_over, wait_until
 
-LARGE = 1_500_000
-
 
 def upgrade(stage):
-    """All nodes are restarted and upgraded while clients write."""
+    """All nodes are restarted one by one, as for an upgrade, while clients write."""
     cluster = stage.cluster
-    stage.step(
-        "Five nodes form a cluster at cluster version 1, as an older program leaves it. Five"
-        " clients write, and go on to the end."
-    )
-    for node_id in cluster.nodes:
-        stage.command("cairn", "server", node_id, "--cluster-version", 1)
-    cluster.server_words = ("--cluster-version", "1")
+    stage.step("Five nodes form a cluster. Five clients write, and go on to the end.")
     leader = stage.form()
-    cluster.server_words = ()
     stage.write(timeout=30)
-    (cluster.directory / "large").write_bytes(b"x" * LARGE)
-    stage.note(f"Version 1 has the old rules, so a value of {LARGE:,} bytes is refused:")
-    stage.cairn("put", "large", "-", stdin="large", code=2)
 
     stage.step(
-        "One node after the other is stopped and started. This is where you replace its program."
+        "One node after the other is stopped and started. This is where you replace its binary."
     )
     for node_id in cluster.nodes:
         if node_id != leader:
@@ -41,34 +29,13 @@ def upgrade(stage):
     done = hand_over(lambda: stage.cairn("member", "lead", leader, "--timeout", 30, code=(0, 1)))
     assert done.code == 0, done
     stage.cairn("status")
-    stage.note(
-        "So far the nodes write only what the older program reads, so each of them could still go"
-        " back to it."
-    )
-
-    absent = cluster.follower()
-    stage.step(f"Node {absent} is down. Nobody knows which program it has, so the upgrade waits.")
-    stage.stop(absent)
-    wait_until(
-        f"the leader misses node {absent}",
-        lambda: report_of(cluster, cluster.leader())["links"][str(absent)] != "up",
-    )
-    stage.cairn("upgrade", "--timeout", 2, code=4)
-    stage.start(absent)
-    _await_return(stage, absent)
-
-    stage.step("With all five nodes, one block raises the cluster version. There is no way back.")
-    done = stage.cairn("upgrade", "--timeout", 30)
-    slot = re.search(r"from slot ([\d,]+)", done.text)[1].replace(",", "")
-    stage.cairn("chain", "--node", cluster.leader(), "--from", slot, "--to", slot)
-    stage.note("Every request behind it has the new rules, at every node and in every replay:")
-    stage.cairn("put", "large", "-", stdin="large")
+    stage.note("The previous release supports this cluster version, so any node can go back to it.")
     stage.progress(100)
     stage.stop_writing()
     assert not stage.refused, f"writes failed: {stage.refused[:3]}"
     stage.note(f"None of the clients' {len(stage.acknowledged):,} writes has failed.")
     stage.end()
-    return f"cluster version 5 from slot {int(slot):,}; no write failed"
+    return "five nodes restarted; no write failed"
 
 
 def _restart(stage, node_id):

@@ -93,10 +93,8 @@ bool Settles(World& world, const Clients& clients) {
 
 /// R8: the others replace a leader whose blocks do not arrive, and all reports end once its links are repaired.
 std::optional<std::string> ReplaceChokedLeader(World& world, const Clients& clients) {
-  const auto is_new = [&](NodeId id) { return world.speaks(id) == kNewestVersion; };
   const NodeId choked = world.Leader();
-  if (choked == 0 || world.roll().voters().size() < 3 ||
-      !std::ranges::all_of(world.ids(), is_new)) {
+  if (choked == 0 || world.roll().voters().size() < 3) {
     return std::nullopt;
   }
   world.ChokePort(choked, replica::SizeOf(paxos::Heartbeat{}));
@@ -129,7 +127,10 @@ std::optional<std::string> HealAndSettle(World& world, Doors& doors, const Clien
   if (!Serves(world, clients)) {
     return Late(world, "R8: no progress within 20 s after everything was healed");
   }
-  if (auto breach = ending == Plan::Ending::kUpgraded ? FinishUpgrade(&world) : std::nullopt) {
+  const bool on_full_disks = ending == Plan::Ending::kUpgradedOnFullDisks;
+  if (auto breach = ending == Plan::Ending::kUpgraded || on_full_disks
+                        ? FinishUpgrade(&world, on_full_disks)
+                        : std::nullopt) {
     return breach;
   }
   if (!Settles(world, clients)) {

@@ -202,10 +202,7 @@ void Doors::Execute(NodeId node, api::CallBody body, std::function<void(api::Rep
                   write->may_read_result);
     return;
   }
-  auto* const range = std::get_if<api::RangeCall>(&body);
-  if (range != nullptr && world_->speaks(node) < kFourthVersion) {
-    range->transaction.clear();  // An older release ignores this field.
-  }
+  const auto* const range = std::get_if<api::RangeCall>(&body);
   if (range != nullptr && range->wait_ms > 0 &&
       range->revision >= world_->machine(node).revision()) {
     on_reply = [this, on_reply](api::ReplyBody reply) {

@@ -152,9 +152,9 @@ TEST(MembersInAClusterTest, AMissingClusterKeyDelaysNoReadmissionAndADeadVoterNo
 
 TEST(MembersInAClusterTest, AClusterOfTheFirstVersionGrowsAfterItsUpgrade) {
   WorldOptions options = WithSpares(3, 1);
-  options.forms = kFirstVersion;
+  options.old_nodes = ~0U;
+  options.old_version = kFirstVersion;
   Changing s(options);
-  EXPECT_EQ(s.Ask(Wanted::kAdd, 4).code, Code::kUsage);
   ASSERT_EQ(FinishUpgrade(&s.world), std::nullopt);
   ASSERT_EQ(AddVoter(&s.world, 4), std::nullopt);
   ASSERT_TRUE(s.Rest()) << s.Trouble();

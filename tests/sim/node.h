@@ -19,6 +19,18 @@
 
 namespace cairn::sim {
 
+/// Every release is today's replica. The older two form a cluster at WorldOptions::old_version, and raise
+/// its version only on an admin's order.
+enum class Release : std::uint8_t {
+  kVersion4,  ///< Like 0.4.0, it supports cluster version 4.
+  kPrevious,  ///< Like 0.6.0, it supports cluster version 5.
+  kPresent,
+};
+
+[[nodiscard]] inline ClusterVersion SupportedBy(Release release) {
+  return release == Release::kVersion4 ? kFourthVersion : kNewestVersion;
+}
+
 class Process;
 
 /// The statements that one process run collects.
@@ -85,8 +97,8 @@ struct SimulatedNode {
   std::shared_ptr<Process> process;  // exists as long as `replica`
   std::unique_ptr<Startup> startup;  // never beside `replica`
   std::uint64_t life = 0;
-  Micros ran_until = 0;                    // when its last replica ended
-  ClusterVersion speaks = kNewestVersion;  // of its program
+  Micros ran_until = 0;  // when its last replica ended
+  Release release = Release::kPresent;
   // The greatest version that each node has told this life that it speaks.
   std::array<ClusterVersion, kMaxNodes + 1> heard_speak = {};
   std::vector<Member> file;        // the nodes of its cluster file

@@ -19,6 +19,10 @@ ClusterVersion AnyOldVersion(Random& random) {
              : static_cast<ClusterVersion>(random.Between(kSecondVersion, kNewestVersion - 1));
 }
 
+Release AnyOldRelease(Random& random) {
+  return random.Chance(0.25) ? Release::kVersion4 : Release::kPrevious;
+}
+
 /// Applies one fault to one world, with its own random numbers.
 class Striker {
  public:
@@ -128,7 +132,7 @@ class Striker {
   void Operate(FaultKind kind) {
     switch (kind) {
       case FaultKind::kNewProgram:
-        return ReplaceProgram(world_, kNewestVersion, dice_.Next());
+        return ReplaceProgram(world_, Release::kPresent, dice_.Next());
       case FaultKind::kOldProgram:
         return TakeProgramBack();
       case FaultKind::kUpgrade:
@@ -250,8 +254,8 @@ class Striker {
   }
 
   void TakeProgramBack() {
-    const ClusterVersion speaks = AnyOldVersion(dice_);
-    ReplaceProgram(world_, speaks, dice_.Next());
+    const Release release = AnyOldRelease(dice_);
+    ReplaceProgram(world_, release, dice_.Next());
   }
 
   void HandOver() {
@@ -337,18 +341,23 @@ void DrawPauses(Plan* plan) {
   }
 }
 
-/// Some plans begin at cluster version 1 or 2, and replace programs during the faults.
+/// Some plans begin below the floor, and replace the nodes' releases during or after the faults.
 void DrawVersions(Plan* plan) {
   Random random(plan->seed * 49'979'687 + 13);
   if (random.Chance(0.02) && !plan->hardship) {
-    plan->world.forms = kFirstVersion;
+    plan->world.old_nodes = ~0U;
+    plan->world.old_version = kFirstVersion;
     plan->world.max_sessions = 1000;
     plan->ending = Plan::Ending::kOutgrown;
     plan->world.keys_a_turn *= 64;  // It deletes 4,097 keys, and a turn may take 7 ms.
-  } else if (random.Chance(0.4)) {
-    plan->world.old_programs = random.Chance(0.5) ? ~0U : static_cast<std::uint32_t>(random.Next());
+  } else if (random.Chance(0.08)) {
+    plan->world.old_nodes = ~0U;
     plan->world.old_version = AnyOldVersion(random);
-    plan->world.forms = random.Chance(0.2) ? AnyOldVersion(random) : kNewestVersion;
+    plan->ending = Plan::Ending::kUpgradedOnFullDisks;
+  } else if (random.Chance(0.35)) {
+    plan->world.old_nodes = random.Chance(0.7) ? ~0U : static_cast<std::uint32_t>(random.Next());
+    plan->world.old_release = AnyOldRelease(random);
+    plan->world.old_version = AnyOldVersion(random);
     plan->ending = random.Chance(0.5) ? Plan::Ending::kUpgraded : Plan::Ending::kAsItIs;
     for (std::uint64_t i = random.Below(2 * plan->world.nodes + 1); i > 0; --i) {
       AddStep(plan, random.Chance(0.7) ? FaultKind::kNewProgram : FaultKind::kOldProgram, 0, 99,
@@ -395,7 +404,7 @@ void DrawPruning(Plan* plan) {
       AddStep(plan, kind, from, to, random);
     }
   };
-  if (plan->world.old_programs != 0) {
+  if (plan->world.old_nodes != 0 && plan->ending != Plan::Ending::kOutgrown) {
     add(FaultKind::kUpgrade, 1, 0, 20);
   }
   add(FaultKind::kRetain, random.Chance(0.8) ? 1 : 0, 0, 20);
@@ -465,7 +474,7 @@ void DrawChanges(Plan* plan) {
     // A wrong state is found only while the others are a quorum.
     fault.kind = fault.kind == FaultKind::kSpoilState ? FaultKind::kHeal : fault.kind;
   }
-  if (plan->world.old_programs != 0) {
+  if (plan->world.old_nodes != 0) {
     plan->ending = Plan::Ending::kUpgraded;
     AddStep(plan, FaultKind::kUpgrade, 0, 15, random);
   }

@@ -78,7 +78,7 @@ struct Plan {
 
   bool bulk = false;  ///< One more client puts and deletes many keys at a time.
   /// What happens to a cluster of an old version once all is healed.
-  enum class Ending : std::uint8_t { kAsItIs, kUpgraded, kOutgrown };
+  enum class Ending : std::uint8_t { kAsItIs, kUpgraded, kUpgradedOnFullDisks, kOutgrown };
   Ending ending = Ending::kAsItIs;
 
   bool prunes =

@@ -126,9 +126,7 @@ bool Prover::AcceptsSignaturesOfTheHead(chain::Proof proof) const {
 
 std::optional<std::string> Prover::ProvesEntries() {
   World& world = *world_;
-  const auto is_ready = [&](NodeId id) {
-    return world.Up(id) && world.speaks(id) >= kFourthVersion;
-  };
+  const auto is_ready = [&](NodeId id) { return world.Up(id); };
   if (!std::ranges::all_of(world.ids(), is_ready)) {
     return std::nullopt;
   }

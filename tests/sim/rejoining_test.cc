@@ -46,7 +46,8 @@ TEST(RejoiningTest, OnceAVoteIsReportedTheClusterCanLoseTheNextDisks) {
   for (std::uint64_t seed = 1; seed <= 16; ++seed) {
     SCOPED_TRACE(seed);
     WorldOptions options = SeededOptions(seed % 4 == 0 ? 5 : 3, seed);
-    options.forms = seed % 3 == 0 ? kThirdVersion : kNewestVersion;
+    options.old_nodes = seed % 3 == 0 ? ~0U : 0;
+    options.old_version = kThirdVersion;
     Scenario s(options);
     ASSERT_TRUE(s.Form());
     ASSERT_TRUE(s.Writes(1, kSecond));
@@ -70,41 +71,21 @@ TEST(RejoiningTest, OnceAVoteIsReportedTheClusterCanLoseTheNextDisks) {
   }
 }
 
-TEST(RejoiningTest, AClusterFormsAtVersionFiveUnlessANodeRunsAnOlderRelease) {
-  for (NodeId old = 0; old <= 3; ++old) {  // 0: all nodes are new.
-    SCOPED_TRACE(old);
-    WorldOptions options = SeededOptions(3, 1);
-    options.old_programs = 1U << old;
-    options.old_version = kFourthVersion;
-    Scenario s(options);
-    ASSERT_TRUE(s.Form());
-    if (old != 0) {  // The node's new binary must not raise the version.
-      s.world.Install(old, kNewestVersion, 10'000);
-      s.world.RunFor(2 * kSecond);
-    }
-    for (const NodeId node : s.world.ids()) {
-      ASSERT_TRUE(s.Writes(node, 5 * kSecond));
-      EXPECT_EQ(s.world.replica(node).Report().version, old == 0 ? kFifthVersion : kFourthVersion);
-    }
-    EXPECT_EQ(s.Trouble(), "none");
-  }
-}
-
 TEST(RejoiningTest, AnUpgradeRightAfterTheLastRestartIsNotRefusedAsTooOld) {
   for (std::uint64_t seed = 1; seed <= 6; ++seed) {
     SCOPED_TRACE(seed);
     WorldOptions options = SeededOptions(3, seed);
-    options.old_programs = 0b1110;
-    options.old_version = seed <= 4 ? kFirstVersion : kFourthVersion;
+    options.old_nodes = ~0U;
+    options.old_release = Release::kVersion4;
     Scenario s(options);
     ASSERT_TRUE(s.Form());
     const NodeId leader = s.world.Leader();
     const NodeId last = seed % 2 == 0 ? leader : s.Except({leader}).front();
     for (const NodeId node : s.Except({last})) {
-      s.world.Install(node, kNewestVersion, 10'000);
+      s.world.Install(node, Release::kPrevious, 10'000);
       s.world.RunFor(2 * kSecond);
     }
-    s.world.Install(last, kNewestVersion, 10'000);
+    s.world.Install(last, Release::kPrevious, 10'000);
     s.world.RunFor(20'000);
 
     const auto answer = std::make_shared<std::optional<api::Answer>>();

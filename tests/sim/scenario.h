@@ -108,7 +108,7 @@ class Scenario {
   bool SomeoneWrites(const std::vector<NodeId>& nodes, Micros limit) {
     bool done = false;
     const Micros end = world.now() + limit;
-    while (!done && world.now() < end) {
+    while (!done && world.now() < end && !world.failure()) {
       for (const NodeId node : nodes) {
         Request request;
         request.client = 10'000 + ++sequence_;

@@ -14,6 +14,8 @@ namespace {
 
 constexpr ClientId kOutgrowingClient = 40'000;
 constexpr api::LeaseId kOutgrowingLease = 40;
+/// More than any plan's chain, because a node may have to fetch all of it.
+constexpr std::size_t kUpgradeReserve = 64 << 20;
 
 void AskForUpgrade(World* world, ClusterVersion version, std::uint32_t without, Random dice,
                    int tries) {
@@ -28,7 +30,7 @@ void AskForUpgrade(World* world, ClusterVersion version, std::uint32_t without, 
   });
   if (dice.Chance(0.1)) {
     // A node goes back while the leader still believes its last heartbeat.
-    ReplaceProgram(world, version - 1, dice.Next());
+    ReplaceProgram(world, Release::kVersion4, dice.Next());
   }
   const Micros pause = dice.Below(300'000);
   world->At(world->now() + pause, [=] {
@@ -84,14 +86,13 @@ class Outgrower {
 
 }  // namespace
 
-void ReplaceProgram(World* world, ClusterVersion speaks, std::uint64_t dice) {
+void ReplaceProgram(World* world, Release release, std::uint64_t dice) {
   Random random(dice);
   std::vector<NodeId> others = world->ids();
-  std::erase_if(others, [&](NodeId id) { return world->speaks(id) == speaks; });
-  // An old program knows no era, and the simulator can't take that from today's replica.
-  if (!others.empty() && world->era() == 0 && !world->healed()) {
+  std::erase_if(others, [&](NodeId id) { return world->release(id) == release; });
+  if (!others.empty() && !world->healed()) {
     const NodeId id = others[random.Below(others.size())];
-    world->Install(id, speaks, random.Below(200'000));
+    world->Install(id, release, random.Below(200'000));
   }
 }
 
@@ -106,38 +107,40 @@ void TryUpgrade(World* world, std::uint64_t dice) {
           ? kNewestVersion
           : static_cast<ClusterVersion>(random.Between(kSecondVersion, kNewestVersion - 1));
   if (random.Chance(0.6)) {
+    const Release release = random.Chance(0.5) ? Release::kPresent : Release::kPrevious;
     for (const NodeId id : world->ids()) {
       if (id != dead) {
         world->FaultAt(world->now() + random.Below(300'000),
-                       [=] { world->Install(id, std::max(version, world->speaks(id)), 20'000); });
+                       [=] { world->Install(id, std::max(release, world->release(id)), 20'000); });
       }
     }
   }
   AskForUpgrade(world, version, dead != 0 && random.Chance(0.7) ? 1U << dead : 0, random, 10);
 }
 
-std::optional<std::string> FinishUpgrade(World* world) {
+std::optional<std::string> FinishUpgrade(World* world, bool on_full_disks) {
   for (const NodeId id : world->ids()) {
-    if (world->speaks(id) != kNewestVersion) {
-      world->Install(id, kNewestVersion, 20'000);
+    world->FillDisk(id, on_full_disks ? 3600 * kSecond : 0, kUpgradeReserve);
+  }
+  for (const NodeId id : world->ids()) {
+    if (world->release(id) != Release::kPresent) {
+      world->Install(id, Release::kPresent, 20'000);
       world->RunFor(world->random().Below(300'000));
     }
   }
-  const auto ask = [world](NodeId node, World::OnAnswer take) {
-    // The operator leaves out a new member whose machine was never switched on.
-    std::uint32_t without = 0;
-    for (NodeId id = 1; id <= kMaxNodes; ++id) {
-      if (world->roll().Find(id) != nullptr && std::ranges::count(world->ids(), id) == 0) {
-        without |= 1U << id;
-      }
-    }
-    return world->Upgrade(node, kNewestVersion, without, std::move(take));
+  const auto is_raised = [world] {
+    return std::ranges::any_of(world->ids(), [world](NodeId id) {
+      return world->Up(id) && world->machine(id).version() >= kFloorVersion;
+    });
   };
-  if (Insist(world, ask, [](Code code) { return code == Code::kOk; })) {
-    return std::nullopt;
+  if (!AwaitCatchingUp(world, is_raised, 30 * kSecond)) {
+    return world->failure().value_or(
+        "V5: all nodes run the present release, and the cluster is below the floor after 30 s");
   }
-  return world->failure().value_or(
-      "V4: all nodes speak the newest version, and no upgrade succeeds in 30 s");
+  for (const NodeId id : world->ids()) {
+    world->FillDisk(id, 0);
+  }
+  return std::nullopt;
 }
 
 std::optional<std::string> OutgrowFirstVersion(World* world) {

@@ -36,8 +36,8 @@ World::World(const WorldOptions& options)
   for (const NodeId id : all_ids_) {
     nodes_.Put(id, Node(Disk(genesis_, random_.Next() | 1))).off = id > options_.nodes;
     JumpClock(id, random_.Below(5'000'000));
-    nodes_.at(id).speaks =
-        (options_.old_programs >> id & 1U) != 0 ? options_.old_version : kNewestVersion;
+    nodes_.at(id).release =
+        (options_.old_nodes >> id & 1U) != 0 ? options_.old_release : Release::kPresent;
   }
   for (const NodeId id : ids_) {
     RenewFile(id);
@@ -134,8 +134,8 @@ void World::Start(NodeId id) {
   options.timing.stuck = options_.stuck_after;
   options.max_slots_in_flight = options_.slots_in_flight;
   options.max_unapplied_bytes = options_.max_unapplied_bytes;
-  options.speaks = node.speaks;
-  options.forms = options_.forms;
+  options.speaks = SupportedBy(node.release);
+  options.floor = node.release == Release::kPresent ? kFloorVersion : options_.old_version;
   options.checkpoint_bytes = options_.checkpoint_bytes;
   options.base_patience = options_.base_patience;
   options.comparison_interval = options_.comparison_interval;

@@ -53,9 +53,9 @@ struct WorldOptions {
   std::size_t slots_in_flight = 4;
   std::uint64_t max_sessions = 1000;
   Micros session_rest = kSessionRest;
-  std::uint32_t old_programs = 0;  ///< Bit i: node i begins with the program of `old_version`.
-  ClusterVersion old_version = kFirstVersion;
-  ClusterVersion forms = kNewestVersion;  ///< See replica::Options.
+  std::uint32_t old_nodes = 0;  ///< Bit i: node i begins with `old_release`.
+  Release old_release = Release::kPrevious;
+  ClusterVersion old_version = kFourthVersion;  ///< See Release; at most 4.
   /// If not 0, each life of a node draws the budget of Apply from 1 to this.
   std::size_t keys_a_turn = 0;
   std::size_t max_unapplied_bytes = replica::Options().max_unapplied_bytes;
@@ -169,8 +169,8 @@ class World {
     cuts_.erase({b, a});
   }
 
-  /// Restarts the node after `down` with the program that speaks this version, unless it has that one.
-  void Install(NodeId node, ClusterVersion speaks, Micros down);
+  /// Restarts the node after `down` with this release, unless it runs that release already.
+  void Install(NodeId node, Release release, Micros down);
   /// The cluster is lost, and its nodes start on these disks, which end with a closing block. The nodes
   /// `go_on` also keep running on their old disks, as copies.
   void BeginEra(const std::vector<Disk>& disks, const std::vector<NodeId>& go_on);
@@ -225,7 +225,6 @@ class World {
              bool may_read_result = false);
   bool Read(NodeId node, const std::string& key, OnAnswer on_answer);
   bool AskLease(NodeId node, const api::LeaseCall& lease, OnAnswer on_answer);
-  /// These four also return false if the node's program does not know the call.
   bool Manage(NodeId node, const api::ManageCall& call, OnAnswer on_answer);
   bool Upgrade(NodeId node, ClusterVersion version, std::uint32_t without, OnAnswer on_answer);
   bool Retain(NodeId node, const RetentionPolicy& policy, OnAnswer on_answer);
@@ -234,8 +233,8 @@ class World {
   void HoldBase(NodeId node, Micros duration) { nodes_.at(node).backup_until = now_ + duration; }
   /// A client wants a signed head, as by api::HeadCall. Does nothing if the node is down.
   void WantHead(NodeId node, bool recover = false);
-  /// Starts to collect a statement under the node's newest head. Returns false if it has none, or runs an
-  /// older release. The world checks the result before it calls `on_result`.
+  /// Starts to collect a statement under the node's newest head. Returns false if it has none.
+  /// The world checks the result before it calls `on_result`.
   using OnStatement = std::function<void(const Result<chain::SignedStatement>&)>;
   bool WantStatement(NodeId node, const chain::Question& question, OnStatement on_result);
   /// While the node computes statements, its state has a key that no block has written. 0: no node.
@@ -307,7 +306,7 @@ class World {
   [[nodiscard]] bool healed() const { return healed_.has_value(); }
   /// Like At, but does nothing if all faults have ended by then. Later checks assume no faults.
   void FaultAt(Micros time, std::function<void()> fault);
-  [[nodiscard]] ClusterVersion speaks(NodeId node) const { return nodes_.at(node).speaks; }
+  [[nodiscard]] Release release(NodeId node) const { return nodes_.at(node).release; }
   /// The lost eras and the present one.
   [[nodiscard]] std::vector<Era> Eras() const;
   /// The greatest revision up to `most` at which nodes may have a base; 0: there is none.
@@ -402,12 +401,12 @@ class World {
   [[nodiscard]] bool IsReplacedByTwin(NodeId id) const;
   /// False if the node's program refuses its disk. Then it soon gets the new program.
   bool MayStart(NodeId id);
-  /// Once a disk needs a newer program than a node has, that node gets the newest one.
-  void MendPrograms();
   /// Commits a write, and checks the version in the node's head.
   void CommitWrite(NodeId id, const replica::LedgerWrite& write);
   /// The node writes or sends these blocks.
   void CheckGate(NodeId id, std::span<const BlockPtr> blocks);
+  /// Counts a block with which a leader raises the cluster to the floor unasked.
+  void NoteRaise(NodeId id);
   void CheckVersionOf(NodeId id, const replica::Outbound& message);
   /// Handles as many waiting events as this turn has time for.
   void HandleWaiting(Node& node);
@@ -530,7 +529,6 @@ class World {
   std::map<ClusterVersion, std::uint32_t> left_out_;  // by all calls for an upgrade to the version
   std::optional<Micros> healed_;                      // when all faults last ended
   NodeId broken_clock_ = 0;                           // see BreakClock
-  bool had_old_program_ = false;
   bool chain_is_ahead_ = false;  // a leader could not know that its clock was broken
   Situations situations_;
   std::map<std::pair<ClientId, Sequence>, Slot> seen_requests_;

@@ -38,7 +38,7 @@ void World::BeginEra(const std::vector<Disk>& disks, const std::vector<NodeId>& 
     node.left = {};
     node.lost = node.old = false;
     node.kept = 0;
-    node.speaks = kNewestVersion;
+    node.release = Release::kPresent;
     RenewFile(ids_[i]);
     At(now_ + random_.Below(200'000), [this, id = ids_[i]] { Start(id); });
   }
@@ -56,7 +56,7 @@ void World::Step(NodeId id, const replica::Inbound& inbound) {
   replica::Replica& replica = *node.replica;
   const bool has_era = !replica.fencing().era().IsZero() || replica.acceptor().log().tip() > 0;
   const bool has_ended = replica.exit_reason().has_value();
-  const bool is_read = replica::VersionToRead(inbound.message) <= node.speaks;
+  const bool is_read = replica::VersionToRead(inbound.message) <= SupportedBy(node.release);
   const bool crosses = has_era && inbound.era != replica.fencing().era() && !has_ended && is_read;
   replica.Step(inbound);
   if (crosses && replica.refusal() != api::Refusal::kReplaced) {
@@ -64,6 +64,15 @@ void World::Step(NodeId id, const replica::Inbound& inbound) {
          ", which is of another era");
   } else if (crosses) {
     situations_.Note(Situation::kMessageOfAnotherEra);
+  }
+  const auto* beat = std::get_if<paxos::Heartbeat>(&inbound.message);
+  if (beat != nullptr && beat->speaks < kFloorVersion && node.release == Release::kPresent) {
+    situations_.Note(Situation::kOldPeerIgnored);
+    if (const paxos::Heartbeat* last = replica.LastOf(inbound.from);
+        last != nullptr && last->speaks < kFloorVersion) {
+      Fail("V2: node " + std::to_string(IdOf(id)) + " counts node " + std::to_string(inbound.from) +
+           ", which does not support the floor");
+    }
   }
 }
 

@@ -78,14 +78,13 @@ void World::BreakClock(NodeId id, bool ahead, Micros duration) {
 }
 
 void World::CheckBlockTimes(NodeId id, std::span<const BlockPtr> blocks) {
-  had_old_program_ = had_old_program_ || nodes_.at(id).speaks < kFourthVersion;
   // Other clocks are two hours ahead at most.
   if (blocks.empty() || chain_is_ahead_ ||
       blocks.back()->header.time < TrueTime() + 3 * 3600 * kSecond) {
     return;
   }
-  // A lone voter has no other clock to ask, and older releases do not send theirs.
-  chain_is_ahead_ = had_old_program_ || nodes_.at(id).replica->members().CountVoters() == 1;
+  // A lone voter has no other clock to ask.
+  chain_is_ahead_ = nodes_.at(id).replica->members().CountVoters() == 1;
   if (!chain_is_ahead_) {
     Fail("R11: node " + std::to_string(id) + " has a block whose time only one clock has reached");
   }
@@ -333,7 +332,7 @@ void World::StartCopies(const std::vector<NodeId>& ids) {
   for (const NodeId id : ids) {
     Trace("copy " + std::to_string(id));
     Node copy(nodes_.at(id).disk);
-    copy.speaks = std::max(speaks(id), copy.disk.version());
+    copy.release = std::max(release(id), Release::kPrevious);
     copy.file = nodes_.at(id).file;
     copy.joins = nodes_.at(id).joins;
     copy.machines = machines(id);
@@ -382,8 +381,10 @@ void World::EndAllFaults() {
   is_lost_ = nullptr;
   StopCopies();
   healed_ = now_;
-  MendPrograms();
   for (const NodeId id : ids_) {
+    if (release(id) == Release::kVersion4) {
+      Install(id, Release::kPresent, 0);
+    }
     Node& node = nodes_.at(id);
     node.kill_at_commit.reset();
     if (node.terminates) {

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "sim/old_program.h"
 #include "sim/world.h"
 
 namespace cairn::sim {
@@ -15,15 +14,12 @@ constexpr Micros kDepartureLook = 5'000;
 }  // namespace
 
 bool World::Manage(NodeId id, const api::ManageCall& call, OnAnswer on_answer) {
-  return speaks(id) >= FirstToKnow(call) && Ask(id, call, std::move(on_answer));
+  return Ask(id, call, std::move(on_answer));
 }
 
 void World::Terminate(NodeId id, Micros down_for) {
   if (!Up(id)) {
     return;
-  }
-  if (speaks(id) == kFirstVersion) {
-    return KillFor(id, down_for);
   }
   nodes_.at(id).terminates = true;
   Trace("terminate " + std::to_string(id));

@@ -58,7 +58,7 @@ void World::SwitchOn(NodeId id) {
   BeginChanges();
   ids_.insert(std::ranges::upper_bound(ids_, id), id);
   Node& node = nodes_.at(id);
-  node.speaks = kNewestVersion;
+  node.release = Release::kPresent;
   node.full_until = node.slow_until = 0;
   node.kill_at_commit.reset();
   RenewFile(id);

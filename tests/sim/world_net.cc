@@ -7,7 +7,6 @@
 #include "core/replica/lane.h"
 #include "sim/describe.h"
 #include "sim/liar.h"
-#include "sim/old_program.h"
 #include "sim/world.h"
 
 namespace cairn::sim {
@@ -168,9 +167,6 @@ void World::Send(NodeId from, NodeId place, const replica::Outbound& message) {
                      : sender.replica->fencing().StampOf(sender.disk.commits()),
       sender.startup ? replica::Seen() : sender.replica->fencing().SeenOf(message.to),
       sender.disk.era()};
-  if (!PassCodecOf(sender.speaks, &inbound.message)) {
-    return;
-  }
   if (lie_ && (Up(place) || IsStarting(place))) {
     Random dice(*std::exchange(lie_, std::nullopt));
     const Node& told = nodes_.at(place);
@@ -223,12 +219,10 @@ void World::Arrive(NodeId from, NodeId to, std::uint64_t life, replica::Inbound&
   if (options_.trace != nullptr) {
     Trace(std::to_string(from) + " -> " + std::to_string(to) + "  " + Describe(inbound.message));
   }
-  if (!PassCodecOf(node.speaks, &inbound.message)) {
-    return situations_.Note(Situation::kOldProgramDroppedAMessage);
+  if (const auto* beat = std::get_if<paxos::Heartbeat>(&inbound.message)) {
+    ClusterVersion& heard = node.heard_speak.at(inbound.from);
+    heard = std::max(heard, beat->speaks);
   }
-  const auto* beat = std::get_if<paxos::Heartbeat>(&inbound.message);
-  ClusterVersion& heard = node.heard_speak.at(inbound.from);
-  heard = std::max(heard, beat != nullptr ? beat->speaks : FirstToKnow(inbound.message));
   if (node.startup) {
     return TransferTurn(to, &inbound);
   }

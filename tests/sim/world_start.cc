@@ -29,7 +29,7 @@ bool World::BeginTransfer(NodeId id) {
       .incarnation = disk.incarnation(),
       .stamp = {},
       .era = disk.era(),
-      .supports = node.speaks,
+      .supports = SupportedBy(node.release),
       .peers = {},
       .head = disk.head(),
       .holes = disk.holes(),

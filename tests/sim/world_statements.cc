@@ -70,7 +70,7 @@ void World::WantStatements(NodeId id) {
 bool World::WantStatement(NodeId id, const chain::Question& question, OnStatement on_result) {
   replica::Replica& replica = *nodes_.at(id).replica;
   const replica::GatheredHead& newest = replica.heads().newest();
-  if (newest.size == 0 || speaks(id) < kFourthVersion) {
+  if (newest.size == 0) {
     return false;
   }
   const chain::Head head = chain::ParseHead(chain::ParseNote(newest.note)->text).value();

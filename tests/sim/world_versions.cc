@@ -1,23 +1,23 @@
-// The programs that the nodes of a world run, and the rules of cluster versions.
+// The releases that the nodes of a world run, and the rules of cluster versions.
 
 #include <algorithm>
 #include <utility>
 
-#include "sim/old_program.h"
 #include "sim/world.h"
 
 namespace cairn::sim {
 
-void World::Install(NodeId id, ClusterVersion speaks, Micros down) {
+void World::Install(NodeId id, Release release, Micros down) {
   Node& node = nodes_.at(id);
-  if (node.speaks == speaks) {
+  if (node.release == release) {
     return;
   }
-  Trace("install a program of version " + std::to_string(speaks) + " at " + std::to_string(id));
-  situations_.Note(speaks > node.speaks ? Situation::kProgramReplaced
-                                        : Situation::kProgramTakenBack);
+  Trace("install release " + std::to_string(static_cast<int>(release)) + " at " +
+        std::to_string(id));
+  situations_.Note(release > node.release ? Situation::kProgramReplaced
+                                          : Situation::kProgramTakenBack);
   KillFor(id, down);
-  node.speaks = speaks;
+  node.release = release;
 }
 
 bool World::Upgrade(NodeId id, ClusterVersion version, std::uint32_t without, OnAnswer on_answer) {
@@ -25,7 +25,9 @@ bool World::Upgrade(NodeId id, ClusterVersion version, std::uint32_t without, On
   const api::ManageCall call{
       .kind = api::ManageCall::Kind::kUpgrade, .version = version, .without = without};
   return Manage(id, call, [this, version, done = std::move(on_answer)](const api::Answer& answer) {
-    const auto is_new = [version](const BlockPtr& block) { return FirstToRead(*block) >= version; };
+    const auto is_new = [version](const BlockPtr& block) {
+      return VersionNeeded(*block) >= version;
+    };
     if (answer.code == Code::kOk && std::ranges::none_of(invariants_.chain(), is_new)) {
       Fail("V4: an upgrade is acknowledged, and not decided");
     }
@@ -33,22 +35,13 @@ bool World::Upgrade(NodeId id, ClusterVersion version, std::uint32_t without, On
   });
 }
 
-void World::MendPrograms() {
-  for (const NodeId id : ids_) {
-    const auto is_newer = [&](NodeId other) { return disk(other).version() > speaks(id); };
-    if (std::ranges::any_of(ids_, is_newer)) {
-      Install(id, kNewestVersion, 0);
-    }
-  }
-}
-
 bool World::MayStart(NodeId id) {
   const Node& node = nodes_.at(id);
-  if (node.speaks >= node.disk.version()) {
+  if (SupportedBy(node.release) >= node.disk.version()) {
     return true;
   }
   situations_.Note(Situation::kOldProgramRefusedTheHead);
-  At(now_ + 300'000, [this, id] { Install(id, kNewestVersion, 0); });
+  At(now_ + 300'000, [this, id] { Install(id, Release::kPresent, 0); });
   return false;
 }
 
@@ -61,8 +54,12 @@ void World::CheckGate(NodeId id, std::span<const BlockPtr> blocks) {
     if (!raises || !gates_.insert(block->hash).second) {
       continue;  // only the node that has sealed the block sees it first
     }
-    const ClusterVersion version = FirstToRead(*block);
+    const ClusterVersion version = VersionNeeded(*block);
     const bool forms = block->slot() == 1;
+    if (!forms && version == kFloorVersion && node.release == Release::kPresent) {
+      NoteRaise(id);
+      continue;
+    }
     if (!forms && !left_out_.contains(version)) {
       return Fail("V4: node " + std::to_string(id) +
                   " raises the cluster version, and nobody has asked");
@@ -73,7 +70,8 @@ void World::CheckGate(NodeId id, std::span<const BlockPtr> blocks) {
         continue;  // A single voter may have decided later blocks already.
       }
       const NodeId other = member.id;
-      const bool is_known = (other == id ? node.speaks : node.heard_speak.at(other)) >= version;
+      const bool is_known =
+          (other == id ? SupportedBy(node.release) : node.heard_speak.at(other)) >= version;
       if (!is_known && (other == id || (spared >> other & 1U) == 0)) {
         Fail("V4: node " + std::to_string(id) + " raises the cluster version, and node " +
              std::to_string(other) + " has not said that it speaks it");
@@ -85,6 +83,17 @@ void World::CheckGate(NodeId id, std::span<const BlockPtr> blocks) {
   }
 }
 
+void World::NoteRaise(NodeId id) {
+  const kv::StateMachine& state = machine(id);
+  Note(Situation::kRaisedToTheFloor);
+  if (nodes_.at(id).room != replica::Room::kFree) {
+    Note(Situation::kRaisedOnFullDisks);
+  }
+  if (state.version() == kFirstVersion && !state.leases().all().empty()) {
+    Note(Situation::kRaisedFromVersion1WithLeases);
+  }
+}
+
 void World::CommitWrite(NodeId id, const replica::LedgerWrite& write) {
   Node& node = nodes_.at(id);
   const ClusterVersion before = node.disk.version();
@@ -93,7 +102,7 @@ void World::CommitWrite(NodeId id, const replica::LedgerWrite& write) {
     Fail("V3: the version in the head of node " + std::to_string(id) + " has fallen");
   }
   const auto is_above = [&node](const BlockPtr& block) {
-    return FirstToRead(*block) > node.disk.version();
+    return VersionNeeded(*block) > node.disk.version();
   };
   if (std::ranges::any_of(write.blocks, is_above) || (write.base && is_above(write.base->block))) {
     Fail("V3: node " + std::to_string(id) + " has a block above the version in its head");
@@ -101,25 +110,30 @@ void World::CommitWrite(NodeId id, const replica::LedgerWrite& write) {
   if (const auto breach = Invariants::OneChangeAtATime(id, write, node.disk)) {
     Fail(*breach);
   }
-  if (healed_ && node.disk.version() > before) {
-    At(now_, [this] { MendPrograms(); });
-  }
 }
 
 void World::CheckVersionOf(NodeId id, const replica::Outbound& message) {
-  const Node& node = nodes_.at(id);
-  if (const auto* accept = std::get_if<paxos::Accept>(&message.message)) {
-    return CheckGate(id, {&accept->block, 1});
-  }
   if (const auto* sync = std::get_if<paxos::AcceptSync>(&message.message)) {
     return CheckGate(id, sync->blocks);
   }
-  const ClusterVersion needed = FirstToKnow(message.message);
-  if (node.speaks >= needed && node.disk.version() < needed &&
-      node.heard_speak.at(message.to) < needed) {
-    Fail("V2: node " + std::to_string(id) + " sends a new message to node " +
-         std::to_string(message.to) + ", which may not know it");
+  const auto* accept = std::get_if<paxos::Accept>(&message.message);
+  if (accept == nullptr) {
+    return;
   }
+  CheckGate(id, {&accept->block, 1});
+  const replica::Replica& leader = replica(id);
+  const Slot slot = accept->block->slot();
+  if (release(id) != Release::kPresent || machine(id).version() >= kFloorVersion ||
+      !leader.leading() || leader.leadership().ballot != accept->ballot ||
+      slot <= leader.leadership().tip || accept->block->requests.front().client == 0) {
+    return;
+  }
+  for (Slot before = machine(id).applied() + 1; before < slot; ++before) {
+    if (VersionNeeded(*leader.acceptor().log().At(before)) >= kFloorVersion) {
+      return;
+    }
+  }
+  Fail("V5: node " + std::to_string(id) + " seals a write below the floor");
 }
 
 }  // namespace cairn::sim

@@ -28,10 +28,8 @@ void DeleteStrayKey(World* world) {
 }
 
 std::optional<std::string> FindsAWrongState(World* world) {
-  const auto is_new = [world](NodeId id) { return world->speaks(id) == kNewestVersion; };
   const NodeId wrong = AnyNodeOf(*world, world->random());
-  if (world->roll().voters().size() < 3 || !std::ranges::all_of(world->ids(), is_new) ||
-      !world->IsMember(wrong) || !world->SpoilState(wrong)) {
+  if (world->roll().voters().size() < 3 || !world->IsMember(wrong) || !world->SpoilState(wrong)) {
     return std::nullopt;
   }
   const std::uint64_t dice = world->random().Below(3);

@@ -27,6 +27,9 @@ inline constexpr ClusterVersion kFourthVersion = 4;
 /// Changes only the data directory: the ledger's head has its own column family, and the state stores
 /// each large value in a separate row.
 inline constexpr ClusterVersion kFifthVersion = 5;
+/// A new cluster begins at this version, and a leader raises an older cluster to it unasked. The previous
+/// release must support it, so that the nodes can go back to that release.
+inline constexpr ClusterVersion kFloorVersion = kFifthVersion;
 /// The greatest version that this program runs.
 inline constexpr ClusterVersion kNewestVersion = kFifthVersion;
 

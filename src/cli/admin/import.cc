@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/common/version.h"
 #include "base/system/clock.h"
 #include "base/system/progress.h"
 #include "base/text/plural.h"
@@ -29,7 +30,7 @@ struct ImportWords {
   std::string config;
   std::string out;
   std::optional<Revision> margin;
-  ClusterVersion version = kNewestVersion;
+  ClusterVersion version = kFloorVersion;
   bool json = false;
 };
 
@@ -38,6 +39,10 @@ using Remarks = std::optional<offline::SnapshotRemarks>;
 /// `remarks` is set if the file is a snapshot of etcd.
 Result<offline::Imported> ImportFile(const ImportWords& words, const config::Cluster& cluster,
                                      const Streams& streams, Remarks* remarks) {
+  if (words.version < kFloorVersion) {
+    *streams.err << "cairn import: --cluster-version has no effect; the new cluster has version "
+                 << kFloorVersion << "\n";
+  }
   system::Progress shown(system::Progress::Terminal());
   const auto fault = [&](const std::string& sentence) {
     shown.Erase();
@@ -56,7 +61,7 @@ Result<offline::Imported> ImportFile(const ImportWords& words, const config::Clu
   Result<offline::Imported> made =
       offline::Import(input->source.get(),
                       {words.out, config::ParametersOf(cluster), config::TableEntriesOf(cluster),
-                       system::WallNow, fault, progress, words.margin, words.version});
+                       system::WallNow, fault, progress, words.margin});
   *remarks = input->remarks != nullptr ? Remarks(*input->remarks) : std::nullopt;
   return made;
 }
@@ -208,7 +213,7 @@ void AddImport(CLI::App* app, int* exit_code, const Streams& streams) {
       ->check(CLI::Range(Revision{0}, offline::kGreatestImportedNumber).description(""))
       ->excludes(skip);
   verb->add_option("--cluster-version", words->version,
-                   "4 lets release 0.4.0 run and back up the new cluster (default: 5)")
+                   "has no effect: the new cluster has version 5")
       ->type_name("N")
       ->check(CLI::Range(kFourthVersion, kNewestVersion).description(""));
   verb->add_flag("--json", words->json, "print one JSON object");

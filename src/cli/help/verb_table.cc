@@ -120,7 +120,7 @@ constexpr std::string_view kVerbExamples[] = {
     "cairn member remove 4",
     "cairn member replace 2 --host db4",
     "cairn member lead 2",
-    "cairn upgrade --to 4 --dry-run",
+    "cairn upgrade --dry-run",
     "cairn upgrade",
     "cairn retain 30d",
     "cairn prune --yes",

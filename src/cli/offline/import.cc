@@ -94,7 +94,7 @@ class ImportRun {
   void ApplyFirstBlocks(const Signers& nodes) {
     const Members table{.all = chain::EntriesAt(0, {}, options_.nodes, nodes)};
     kv::StateMachine machine(scratch_->state(), options_.cluster.max_sessions);
-    machine.Apply(Seal({MakeFormRequest(table.incarnations()), VersionRequest(options_.version),
+    machine.Apply(Seal({MakeFormRequest(table.incarnations()), VersionRequest(kFloorVersion),
                         MembersRequest({.all = table.all})}));
     machine.TakeRevision(made_.compacted);
     machine.Apply(Seal({CheckpointRequest()}));

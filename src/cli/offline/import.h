@@ -16,7 +16,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/common/version.h"
 #include "cli/offline/import_rows.h"
 #include "cli/offline/import_source.h"
 #include "cli/offline/new_cluster.h"
@@ -37,7 +36,6 @@ struct ImportOptions {
   ImportProgress progress = {};
   /// Is added to the revision of the source. Without a margin, the revision skips to one from the clock.
   std::optional<Revision> margin = {};
-  ClusterVersion version = kNewestVersion;  ///< Of the new cluster; at least kFourthVersion.
 };
 
 struct Imported {

@@ -68,7 +68,7 @@ struct NewCluster {
   Slot last_read = 0;                          ///< The last slot of the old chain.
   Micros chain_ahead = 0;  ///< How far the time of that slot is ahead of this machine's clock.
   Slot base = 0;           ///< Of the new directories.
-  ClusterVersion version = kSecondVersion;
+  ClusterVersion version = kFloorVersion;
   std::string cluster_key = {};  ///< Empty: the chain names no signers yet.
   /// The blocks that verifiers must accept (core/chain/recovery.h). With a cluster key, the last one is `decision`.
   std::vector<std::pair<Slot, Hash>> recoveries = {};

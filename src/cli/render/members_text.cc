@@ -82,9 +82,6 @@ std::string RollText(const client::Roll& roll) {
     rows.push_back(MemberRow(state, roll.leader));
   }
   return TableText(rows) + ChangeLine(roll) +
-         (roll.table.changed == 0
-              ? "the members can't change until `cairn upgrade` records them in the chain\n"
-              : "") +
          (roll.leader == 0 && roll.CountServing() >= QuorumOf(roll.table.CountVoters())
               ? "no node leads, so the state of the links is not known"
               : BearsText(roll)) +

@@ -468,6 +468,12 @@ int RunServer(const ServerCommand& command) {
   style.always_emphasizes =
       std::getenv(kDevPort) != nullptr;  // `cairn dev` reads the log from a pipe.
   BeginLog(command.id, style);
+  if (command.cluster_version < kFloorVersion) {
+    spdlog::warn(
+        "--cluster-version and CAIRN_CLUSTER_VERSION have no effect, because this release runs "
+        "every cluster at version {}: remove the setting",
+        kFloorVersion);
+  }
   if (!command.archive.empty()) {
     if (const Status writable = node::CheckArchive(command.archive); !writable.ok()) {
       return Complain(writable);
@@ -485,7 +491,6 @@ int RunServer(const ServerCommand& command) {
                                 .dev_port = DevPort(),
                                 .dev_listen = DevListen(),
                                 .crash_test_ports = CrashTestPorts(),
-                                .forms = command.forms,
                                 .checkpoint_bytes = command.checkpoint_bytes,
                                 .archive = command.archive});
   if (!node.ok()) {

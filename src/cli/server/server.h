@@ -17,7 +17,7 @@ struct ServerCommand {
   std::string trace = {};  ///< Kinds of events to log, as with `trace on`; empty: none.
   LogStyle log = {};
   std::string listen = {};  ///< The address of its ports; empty: its host in the cluster file.
-  ClusterVersion forms = kNewestVersion;  ///< The greatest cluster version of a new cluster.
+  ClusterVersion cluster_version = kFloorVersion;  ///< A lower one only causes a warning.
   std::uint64_t checkpoint_bytes =
       0;                     ///< The least bytes of blocks between checkpoints; 0: the default.
   std::string archive = {};  ///< The folder for pruned blocks; empty: none.

@@ -88,15 +88,9 @@ Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros w
   }
   const Members& before = closing.members;
   const Members after{.all = EntriesAt(last.slot() + 1, before, closing.nodes, closing.keys)};
-  const auto place = [](const Member& member) { return std::pair(member.id, member.role); };
-  const bool has_table =
-      before.changed != 0 || !std::ranges::equal(before.all, after.all, {}, place, place);
-  std::vector<Request> requests = {
-      VersionRequest(std::max(closing.version, has_table ? kFourthVersion : kSecondVersion)),
-      MakeRecoverRequest(after.incarnations())};
-  if (has_table) {
-    requests.push_back(MembersRequest({before.changed, after.all}));
-  }
+  std::vector<Request> requests = {VersionRequest(std::max(closing.version, kFloorVersion)),
+                                   MakeRecoverRequest(after.incarnations()),
+                                   MembersRequest({before.changed, after.all})};
   if (closing.signers.last != 0) {
     Signers voters = closing.keys;
     std::erase_if(voters, [&after](const auto& each) {

@@ -77,9 +77,7 @@ struct Heartbeat {
   bool taking = false;   ///< The sender still writes that file.
   bool reserve = false;  ///< Its disk is full, but the reserve has room (core/replica/room.h).
   Slot kept = 0;         ///< The size of the last head that the sender has durably kept; 0: none.
-  Micros wall = 0;       ///< The sender's time of day; 0: an older release, which does not send it.
-  bool signs_statements = false;  ///< False: an older release, which must not get AskStatement.
-  bool signs_changes = false;     ///< False: an older release, which must not be asked for changes.
+  Micros wall = 0;       ///< The sender's time of day.
   // The tests of links (core/replica/stuck_links.h).
   bool tests_links = false;       ///< False: an older release, which knows none of these fields.
   std::uint32_t stuck = 0;        ///< Bit i: large messages of node i do not reach the sender.

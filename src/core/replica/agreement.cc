@@ -362,6 +362,16 @@ void Replica::ProposeForming() {
   }
 }
 
+void Replica::ProposeFloor() {
+  // Reads wait for a block that a later leader adopts (R9), so a majority must have space for this one.
+  if (core_.Formed() && !NextBlockHas(core_, core_.options.floor) &&
+      core_.acceptor.accepted() == core_.leader->ballot() && !changes_.InFlight() &&
+      disks_.MayUseReserve()) {
+    core_.acceptor.Extend(Seal(UpgradingRequests(core_, core_.options.floor, {})));
+    AskAll();
+  }
+}
+
 void Replica::ProposeReadmission() {
   const paxos::Log& log = core_.log();
   if (!core_.Formed() || core_.acceptor.accepted() != core_.leader->ballot()) {

@@ -242,7 +242,8 @@ void ClientRequests::Propose(const Origin& origin, const Request& request) {
   } else if (const auto outcome =
                  core_.machine->Recall(request.client, request.sequence, request.author)) {
     Reply(origin, OutcomeAnswer(request, *outcome));  // R10: a retry gets the first answer
-  } else if (!NextBlockHas(core_, VersionNeeded(request))) {
+  } else if (const ClusterVersion needed = VersionNeeded(request);
+             needed > core_.options.floor && !NextBlockHas(core_, needed)) {
     Reject(origin, CheckVersion(request, core_.machine->version()));
   } else if (!disks_.RoomForWrites() && !MayUseReserve(request)) {
     Reject(origin, FullDisks());

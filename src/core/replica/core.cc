@@ -177,15 +177,10 @@ Micros Core::QuorumTime() const {
     const paxos::Heartbeat* const last = election.Last(member.id);
     if (member.id == options.self) {
       clocks.at(count++) = wall;
-    } else if (last == nullptr) {
-      clocks.at(count++) = 0;
-    } else if (last->wall != 0) {
+    } else {
       // A silent voter still counts, or a leader that is cut off would be left with its own clock.
-      clocks.at(count++) = last->wall + election.AgeOfLast(member.id, now);
+      clocks.at(count++) = last == nullptr ? 0 : last->wall + election.AgeOfLast(member.id, now);
     }
-  }
-  if (count == 0) {
-    return wall;
   }
   std::ranges::sort(clocks, std::greater());
   return clocks.at(QuorumOf(count) - 1);

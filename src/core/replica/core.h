@@ -102,7 +102,7 @@ struct Core {
   }
   [[nodiscard]] Micros ElectionTime() const { return AtLeast(options.timing.election / 2) * 2; }
   /// Returns the latest time of day that the clocks of a quorum of voters have reached, or 0 if too few
-  /// voters were heard. Voters that run an older release send no time, and are left out.
+  /// voters were heard.
   [[nodiscard]] Micros QuorumTime() const;
   /// R11: the time that a leader gives the next block. It is this node's time of day if that is close to
   /// QuorumTime, and QuorumTime otherwise. If the chain is already ahead of that, block time runs at half

@@ -44,10 +44,6 @@ std::optional<api::Answer> Handover::Pursue(NodeId node, Micros since) {
   if (const Status fit = CheckFit(node); !fit.ok()) {
     return refuse(fit);
   }
-  if (!KnowsTakeOver(node)) {
-    return refuse(Status::Usage(name + " runs a release that is too old to take over; upgrade it, "
-                                       "or name another node"));
-  }
   if (Reached(node) + core_.options.recent_blocks < core_.log().decided()) {
     return refuse(Status::Unavailable(name + " is still catching up"));
   }
@@ -126,11 +122,6 @@ Status Handover::CheckFit(NodeId node) const {
   return disks_.MayLead(last) ? Status::Ok() : unfit(" has a full disk");
 }
 
-bool Handover::KnowsTakeOver(NodeId node) const {
-  return core_.options.speaks >= kSecondVersion &&
-         core_.election.Last(node)->speaks >= kSecondVersion;
-}
-
 Slot Handover::Reached(NodeId node) const {
   // A node sends no Accepted for blocks that it has fetched.
   return std::max(core_.leader->AcceptedBy(node, core_.election.IncarnationOf(node)),
@@ -140,7 +131,7 @@ Slot Handover::Reached(NodeId node) const {
 NodeId Handover::Successor() const {
   NodeId best = 0;
   for (const NodeId node : core_.election.peers()) {
-    if (CheckFit(node).ok() && KnowsTakeOver(node) &&
+    if (CheckFit(node).ok() &&
         Reached(node) + core_.options.recent_blocks >= core_.log().decided() &&
         (best == 0 || Reached(node) >= Reached(best))) {
       best = node;

@@ -4,7 +4,7 @@
 // rest on any of this, because it tolerates any candidate at any time. If nobody has taken over after
 // half a second, the leader goes on.
 //
-// A node that is about to stop chooses its successor by itself. If no voter knows TakeOver, or the
+// A node that is about to stop chooses its successor by itself. If no voter is fit, or the
 // chosen one fails, it resigns, and the others elect a leader without waiting for its silence.
 //
 // This class decides; the replica seals, stands and steps down.
@@ -51,10 +51,9 @@ class Handover {
   void Begin(NodeId to);
   /// Whether the node has a link that carries blocks, a vote and free space, and does not stop.
   [[nodiscard]] Status CheckFit(NodeId node) const;
-  [[nodiscard]] bool KnowsTakeOver(NodeId node) const;
   /// The slot up to which the node surely has this leader's log.
   [[nodiscard]] Slot Reached(NodeId node) const;
-  /// The fit node that knows TakeOver and has most of the log; 0 if there is none.
+  /// The fit node that has most of the log; 0 if there is none.
   [[nodiscard]] NodeId Successor() const;
 
   Core& core_;

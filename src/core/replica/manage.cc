@@ -56,9 +56,6 @@ std::optional<api::Answer> Replica::PursueRetention(const Reads::Pending& call) 
   const api::ManageCall& wanted = *call.manage;
   const bool prunes = wanted.kind == api::ManageCall::Kind::kPrune;
   const kv::Retention& retention = core_.machine->retention();
-  if (!NextBlockHas(core_, kThirdVersion)) {
-    return api::AnswerOf(NeedsVersion(prunes ? "pruning" : "a retention policy", kThirdVersion));
-  }
   if (const Status valid = CheckPolicy(wanted.policy); !valid.ok()) {
     return api::AnswerOf(valid);
   }
@@ -88,8 +85,11 @@ std::optional<api::Answer> Replica::PursueRetention(const Reads::Pending& call) 
                ? std::nullopt
                : std::optional(api::AnswerOf(Status::Full(api::Describe(Assess().full))));
   }
-  ExtendForCluster(prunes ? CheckpointRequest({.ordered = true}, call.author)
-                          : RetainRequest(wanted.policy, call.author));
+  Request record = prunes ? CheckpointRequest({.ordered = true}, call.author)
+                          : RetainRequest(wanted.policy, call.author);
+  if (NextBlockHas(core_, VersionNeeded(record))) {  // Otherwise the call waits for ProposeFloor.
+    ExtendForCluster(std::move(record));
+  }
   return std::nullopt;
 }
 

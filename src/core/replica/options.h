@@ -36,7 +36,8 @@ struct Options {
   bool joins = false;  ///< It has just found that cluster. Only its status says so.
   SignerKey key = {};  ///< With which this incarnation signs heads; zeros: none.
   ClusterVersion speaks = kNewestVersion;  ///< The greatest cluster version that this node runs.
-  ClusterVersion forms = kNewestVersion;   ///< The greatest one with which it forms a new cluster.
+  ClusterVersion floor =
+      kFloorVersion;  ///< Only tests lower it, to make the chains of older releases.
   /// Keys that a turn deletes before it pauses (core/kv/key_budget.h); not 0.
   std::size_t keys_a_turn = 2048;
   /// A follower takes no further blocks while more bytes than this wait to be applied.

@@ -403,6 +403,7 @@ void Replica::KeepLeading() {
     ProposeForming();
   }
   if (disks_.HasRoom() || disks_.MayUseReserve()) {
+    ProposeFloor();
     ProposeReadmission();
     ProposeSigners();
   }
@@ -517,9 +518,7 @@ paxos::Heartbeat Replica::Beat() const {
                         .base = core_.base.slot,
                         .reserve = !disks_.HasRoom() && !disks_.HasNone(),
                         .kept = heads_.stored(),
-                        .wall = core_.wall,
-                        .signs_statements = true,
-                        .signs_changes = true};
+                        .wall = core_.wall};
   beat.lacks_cluster_key = core_.lacks_cluster_key;
   transfer_.pruning().Tell(&beat);
   return beat;

@@ -290,6 +290,8 @@ class Replica {
   void SpreadBlocks();
   void SpreadProbe();
   void ProposeForming();
+  /// Raises an older cluster to Options::floor.
+  void ProposeFloor();
   void ProposeReadmission();
   void ProposePruning();
   void ExtendForCluster(Request request);

@@ -74,8 +74,7 @@ bool FreesSpace(const Request& request, const kv::StateMachine& machine) {
   }
   if (request.op == Op::kCompact) {
     const Revision first = api::DecodeCompaction(request.value).value_or(0);
-    return machine.version() >= kThirdVersion && first > machine.compacted() &&
-           first <= machine.revision();
+    return first > machine.compacted() && first <= machine.revision();
   }
   if (api::IsTransaction(request.op)) {
     return OnlyDeletes(request.value, machine.store());

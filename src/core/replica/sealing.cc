@@ -7,6 +7,7 @@
 #include "base/common/limits.h"
 #include "core/chain/block_format.h"
 #include "core/replica/replica.h"
+#include "core/replica/upgrade.h"
 
 namespace cairn::replica {
 
@@ -24,7 +25,8 @@ bool Replica::MaySeal() const {
   return core_.leader && !writing_since_ && !handover_.active() && !changes_.HoldsBlocks() &&
          core_.Formed() && requests_.queued() && disks_.MayLead() &&
          log.tip() - log.decided() < core_.options.max_slots_in_flight &&
-         !core_.machine->paused() && backpressure().MaySeal();
+         !core_.machine->paused() && backpressure().MaySeal() &&
+         NextBlockHas(core_, core_.options.floor);
 }
 
 void Replica::SealBlocks() {

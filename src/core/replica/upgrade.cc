@@ -31,7 +31,8 @@ ClusterVersion SpokenBy(const Core& core, NodeId node) {
 Request FirstTable(const Core& core, Members voters, const Author& author) {
   for (Member& voter : voters.all) {
     const auto listed = std::ranges::find(core.listed(), voter.id, &Member::id);
-    // No host has a longer name, and acceptors would refuse the table.
+    // An entry may stay without an address: nodes then use their own cluster files. No host has a longer
+    // name, and acceptors would refuse the table.
     if (listed != core.listed().end() && listed->address.host.size() <= kMaxHostBytes) {
       voter.address = listed->address;
     }
@@ -42,12 +43,7 @@ Request FirstTable(const Core& core, Members voters, const Author& author) {
 }  // namespace
 
 std::vector<Request> FormingRequests(const Core& core, const Incarnations& all) {
-  ClusterVersion version = VersionToTell(core);
-  for (const auto& [node, incarnation] : all) {
-    if (const paxos::Heartbeat* const last = core.election.Last(node)) {
-      version = std::min({version, last->speaks, last->version});
-    }
-  }
+  const ClusterVersion version = core.options.floor;
   std::vector<Request> requests = {MakeFormRequest(all)};
   if (version > kFirstVersion) {
     requests.push_back(VersionRequest(version));
@@ -72,8 +68,7 @@ bool LacksTable(const Core& core, ClusterVersion version) {
 }
 
 ClusterVersion VersionToTell(const Core& core) {
-  return core.Formed() ? core.machine->version()
-                       : std::min(core.options.forms, core.options.speaks);
+  return core.Formed() ? core.machine->version() : core.options.floor;
 }
 
 bool NextBlockHas(const Core& core, ClusterVersion version) {
@@ -116,13 +111,6 @@ Status CheckUpgrade(const Core& core, const api::ManageCall& call) {
     const NodeId node = member.id;
     const ClusterVersion speaks = SpokenBy(core, node);
     const std::string id = std::to_string(node);
-    if (LacksTable(core, call.version) && !core.listed().empty() &&
-        std::ranges::find(core.listed(), node, &Member::id) == core.listed().end()) {
-      return Status::Usage("the chain takes the members' addresses from the cluster file of node " +
-                           std::to_string(core.options.self) +
-                           ", which leads, and that file lacks node " + id +
-                           ": add it there and run `cairn keys reload`; nothing was changed");
-    }
     if (speaks != 0 && speaks < call.version) {
       return Status::Usage("node " + id + " runs a release that is too old for cluster version " +
                            std::to_string(call.version) +

@@ -1,7 +1,7 @@
 #pragma once
-// The gate between cluster versions (base/common/version.h), as a replica keeps it. A leader seals kVersion
-// only when a cluster forms or an admin asks, and only if all nodes speak that version. Before that
-// block, it seals nothing that needs the version. A node takes no block that it does not speak.
+// The gate between cluster versions (base/common/version.h). A cluster forms at Options::floor, and a leader
+// raises an older cluster to that version before it seals a write. A higher version needs an admin's order
+// and the support of all nodes. A node accepts no block of a version that it does not support.
 
 #include <optional>
 #include <vector>
@@ -12,8 +12,7 @@
 
 namespace cairn::replica {
 
-/// The requests of block 1: kForm, kVersion unless a node forms at version 1, and from version 4 on the
-/// first table of members. Requires: all nodes are linked.
+/// The requests of block 1: kForm, kVersion and the first table of members. Requires: all nodes are linked.
 [[nodiscard]] std::vector<Request> FormingRequests(const Core& core, const Incarnations& all);
 /// The requests that raise the version: kVersion, and the first table if that version LacksTable. Requires:
 /// no block that names members waits to be decided or applied.

@@ -65,8 +65,6 @@ paxos::Heartbeat Take(const wire::Heartbeat& from, FieldCheck& check) {
           .reserve = from.reserve(),
           .kept = CheckedSlot(from.kept(), check),
           .wall = from.wall(),
-          .signs_statements = from.signs_statements(),
-          .signs_changes = from.signs_changes(),
           .tests_links = from.tests_links(),
           .stuck = from.stuck() & kNodeBits,
           .wanted_test = from.wanted_test(),

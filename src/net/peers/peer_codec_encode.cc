@@ -72,8 +72,8 @@ void Put(const paxos::Heartbeat& from, PeerMessage& message, BlockLoan& /*loan*/
   to->set_reserve(from.reserve);
   to->set_kept(from.kept);
   to->set_wall(from.wall);
-  to->set_signs_statements(from.signs_statements);
-  to->set_signs_changes(from.signs_changes);
+  to->set_signs_statements(true);
+  to->set_signs_changes(true);
   to->set_lacks_cluster_key(from.lacks_cluster_key);
   to->set_tests_links(from.tests_links);
   to->set_stuck(from.stuck);

@@ -176,7 +176,7 @@ std::uint64_t Checkpointer::RoomToKeep() const {
   const kv::StateMachine& machine = *durable_->machine;
   const api::DiskUse use = meter_.use();
   // If the blocks are mostly live data, a checkpoint would take about the space that it frees.
-  const bool prune_would_help = machine.version() >= kThirdVersion && use.ledger > 2 * use.live;
+  const bool prune_would_help = use.ledger > 2 * use.live;
   if (machine.retention().policy.kind == RetentionPolicy::Kind::kAll && !prune_would_help) {
     return 0;
   }

@@ -33,6 +33,12 @@ void TellOfStrangers(replica::Replica* replica, net::PeerNetwork* peers) {
         spdlog::warn("node {} at {} was removed at slot {} and still runs: it may be switched off",
                      stranger.node, at, stranger.removed);
         break;
+      case Kind::kOldRelease:
+        spdlog::error(
+            "node {} at {} runs a release that does not support cluster version {}, so its "
+            "messages are ignored. Restart it with this release",
+            stranger.node, at, kFloorVersion);
+        break;
       case Kind::kOtherEra:
         if (stranger.era.IsZero()) {  // A program without eras learns only so that it is left out.
           peers->TellReplaced(stranger.node, stranger.incarnation);

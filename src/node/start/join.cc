@@ -112,20 +112,13 @@ Result<Founding> FoundingAt(client::Client* client, const client::NodeReport& no
 
 Status CheckIsMember(const api::StatusReport& report, const Block& genesis, NodeId self) {
   const Members& table = report.members.table;
-  if (table.changed != 0) {
-    return table.Find(self) != nullptr
-               ? Status::Ok()
-               : Status::NotFound(fmt::format(
-                     "the cluster has no node {0}: run `cairn member add {0}` with this file",
-                     self));
-  }
-  const std::vector<NodeId> founders = chain::ReadGenesis(genesis)->nodes;
-  return std::ranges::find(founders, self) != founders.end()
+  const bool is_member = table.changed != 0
+                             ? table.Find(self) != nullptr
+                             : std::ranges::count(chain::ReadGenesis(genesis)->nodes, self) != 0;
+  return is_member
              ? Status::Ok()
              : Status::NotFound(fmt::format(
-                   "the cluster has no node {0}, and its members are fixed below cluster version "
-                   "{1}: run `cairn upgrade`, and then `cairn member add {0}` with this file",
-                   self, kFourthVersion));
+                   "the cluster has no node {0}: run `cairn member add {0}` with this file", self));
 }
 
 }  // namespace

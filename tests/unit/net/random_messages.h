@@ -124,8 +124,6 @@ class RandomMessages {
             900,
             Wide(),
             true,
-            true,
-            true,
             static_cast<std::uint32_t>(Number(1, 511)) << 1,
             Wide(),
             true,
@@ -391,8 +389,8 @@ inline auto Fields(const paxos::Heartbeat& m) {
   return std::tie(m.promised, m.leading, m.satisfied, m.heard, m.accepted, m.tip, m.decided, m.full,
                   m.sent, m.echo, m.held, m.behind_blocks, m.signer_key.bytes, m.watched, m.leaving,
                   m.base, m.checkpoint, m.digest, m.taking, m.reserve, m.kept, m.wall,
-                  m.signs_statements, m.signs_changes, m.tests_links, m.stuck, m.wanted_test,
-                  m.was_stuck, m.is_test, m.digests, m.lacks_cluster_key);
+                  m.tests_links, m.stuck, m.wanted_test, m.was_stuck, m.is_test, m.digests,
+                  m.lacks_cluster_key);
 }
 inline auto Fields(const paxos::Prepare& m) {
   return std::tie(m.ballot, m.decided, m.accepted, m.tip, m.tip_hash);

@@ -43,9 +43,9 @@ class DriverTest : public ::testing::Test {
     auto door = door::ClientDoor::Open(DoorOptions(cluster_, identity));
     ASSERT_TRUE(door.ok()) << door.status().message();
     door_ = std::move(door).value();
-    replica_.emplace(
-        replica::DefaultOptions(1, memory_->directory.identity().incarnation, {1, 2}, 42),
-        memory_->recovered, memory_->machine.get(), now_);
+    replica::Options options = replica::DefaultOptions(1, identity.incarnation, {1, 2}, 42);
+    options.floor = kFirstVersion;  // The version that the heartbeats of node 2 name.
+    replica_.emplace(options, memory_->recovered, memory_->machine.get(), now_);
     driver_.emplace(&*replica_, memory_->ledger.get(), peers_.get(), door_.get(),
                     Driver::Hooks{.on_answer = [this](const replica::LocalAnswer& answer) {
                       answers_.push_back(answer);

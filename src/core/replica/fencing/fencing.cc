@@ -48,7 +48,7 @@ Fencing::Fencing(Core& core, const Heads& heads, const Recovered& recovered,
       began_{core.options.life, recovered.commits, recovered.commits} {}
 
 Fencing::Verdict Fencing::Judge(const Inbound& inbound) {
-  if (!Admits(inbound)) {
+  if (!Admits(inbound) || !SupportsFloor(inbound)) {
     return {};
   }
   const paxos::Heartbeat* const last = core_.election.Last(inbound.from);
@@ -82,6 +82,18 @@ bool Fencing::Admits(const Inbound& inbound) {
     Report(inbound, {.kind = Stranger::Kind::kRemoved, .removed = removal->until});
   }
   return false;
+}
+
+bool Fencing::SupportsFloor(const Inbound& inbound) {
+  if (const auto* beat = std::get_if<paxos::Heartbeat>(&inbound.message)) {
+    old_runs_.erase(inbound.from);
+    if (beat->speaks < core_.options.floor) {
+      old_runs_[inbound.from] = inbound.stamp.life;
+      Report(inbound, {.kind = Stranger::Kind::kOldRelease});
+    }
+  }
+  const auto old = old_runs_.find(inbound.from);
+  return old == old_runs_.end() || old->second != inbound.stamp.life;
 }
 
 bool Fencing::IsCurrent(const Inbound& inbound) {

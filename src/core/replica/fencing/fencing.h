@@ -71,6 +71,9 @@ class Fencing {
 
   /// Whether the sender is a peer, or may become one as a guest (contacts.h).
   [[nodiscard]] bool Admits(const Inbound& inbound);
+  /// Whether the sender's process run supports Options::floor. A leader that counted other peers would seal a
+  /// block that no quorum accepts. Ignoring a peer is as safe as a partition.
+  [[nodiscard]] bool SupportsFloor(const Inbound& inbound);
   /// Whether the sender's incarnation, chain and disk are current.
   [[nodiscard]] bool IsCurrent(const Inbound& inbound);
   [[nodiscard]] bool IsForked(const Inbound& inbound);
@@ -87,8 +90,9 @@ class Fencing {
   PeerMemory peer_memory_;
   Doubts doubts_;
   Strangers strangers_;
-  Stamp began_;                             // the stamp with which this process run began
-  std::map<NodeId, std::uint64_t> forked_;  // see ForkedRunOf
+  Stamp began_;                               // the stamp with which this process run began
+  std::map<NodeId, std::uint64_t> forked_;    // see ForkedRunOf
+  std::map<NodeId, std::uint64_t> old_runs_;  // the process runs that do not support the floor
   Micros replaced_until_ = 0;
   std::uint64_t return_number_ = 0;  // of the last question of Tick; 0: none
   Micros ask_to_return_at_ = 0;

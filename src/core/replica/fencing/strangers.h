@@ -21,6 +21,7 @@ struct Stranger {
     kSaysForked,   ///< It says the same of this node, and does not heed it.
     kOtherEra,     ///< It is of `era`, and this node is not (era.h).
     kRemoved,      ///< The chain has removed it, at the slot `removed`.
+    kOldRelease,   ///< Its release does not support Options::floor.
   };
   Kind kind = Kind::kReplaced;
   NodeId node = 0;

@@ -253,8 +253,7 @@ void LeaseTimes::Gather() {
   question_->again_at = core_.now + question_->pause;
   question_->pause = std::min(2 * question_->pause, core_.ElectionTime());
   for (const NodeId node : core_.election.peers()) {
-    const paxos::Heartbeat* const last = core_.election.Last(node);
-    if (!question_->answers.contains(node) && last != nullptr && last->speaks >= kSecondVersion) {
+    if (!question_->answers.contains(node) && core_.election.Last(node) != nullptr) {
       core_.Send(node, question_->ask);
     }
   }

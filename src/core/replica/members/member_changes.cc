@@ -43,14 +43,8 @@ Member& EntryOf(Members* table, NodeId node) {
 
 MemberChanges::Step MemberChanges::Pursue(const api::ManageCall& call, const Author& author,
                                           Micros since) {
-  if (InFlight()) {
-    return {};  // It may be this call's own record.
-  }
-  if (LacksTable(core_, kFourthVersion)) {
-    const Status why = NeedsVersion("a change of the members", kFourthVersion);
-    return {.answer = api::AnswerOf(why)};
-  }
-  if (!MaySealTable()) {
+  // A change in flight may be this call's own record. The first table comes from Replica::ProposeFloor.
+  if (!MaySealTable() || LacksTable(core_, kFloorVersion)) {
     return {};
   }
   using Kind = api::ManageCall::Kind;

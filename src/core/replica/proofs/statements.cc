@@ -15,14 +15,8 @@ constexpr Micros kMismatchShownFor = 3600 * kSecond;
 constexpr std::size_t kMaxRefusalBytes = 256;
 /// Complete collections wait for late answers only while there are fewer collections than this.
 constexpr std::size_t kMaxCollections = 1024;
-/// A dispute ends after so many wrong answers or refusals: release 0.4.0 never rebuilds its state, and a node
-/// can't answer for a pruned head.
+/// A dispute ends after so many wrong answers or refusals, because a node can't answer for a pruned head.
 constexpr unsigned kMaxDisputeReplies = 30;
-
-bool CanAnswer(const paxos::Heartbeat& peer, const chain::Question& question) {
-  return question.kind == chain::Question::Kind::kChanges ? peer.signs_changes
-                                                          : peer.signs_statements;
-}
 
 }  // namespace
 
@@ -64,10 +58,8 @@ std::optional<Result<chain::SignedStatement>> Statements::Take(Id id) {
 std::vector<NodeId> Statements::Awaited(const Collection& collection) const {
   std::vector<NodeId> nodes;
   for (const auto& [node, signer] : collection.signers) {
-    const paxos::Heartbeat* const last = core_.IsPeer(node) ? core_.election.Last(node) : nullptr;
-    if (last != nullptr && CanAnswer(*last, collection.question) &&
-        core_.election.Heard(node, core_.now) && !collection.answers.contains(node) &&
-        !collection.refusals.contains(node)) {
+    if (core_.IsPeer(node) && core_.election.Heard(node, core_.now) &&
+        !collection.answers.contains(node) && !collection.refusals.contains(node)) {
       nodes.push_back(node);
     }
   }
@@ -254,26 +246,19 @@ void Statements::Evaluate(Collection* collection) {
   }
 }
 
-Status Statements::ExplainFailure(const Collection& collection) const {
+Status Statements::ExplainFailure(const Collection& collection) {
   std::string reasons;
-  std::size_t old = 0;
   for (const auto& [node, signer] : collection.signers) {
-    const paxos::Heartbeat* const last = core_.IsPeer(node) ? core_.election.Last(node) : nullptr;
     const std::string name = "; node " + std::to_string(node);
     if (collection.refusals.contains(node)) {
       reasons += name + ": " + collection.refusals.at(node);
     } else if (collection.reported.contains(node)) {
       reasons += name + " has computed another answer";
-    } else if (last != nullptr && !CanAnswer(*last, collection.question)) {
-      reasons += name + " runs an older release, so upgrade it";
-      ++old;
     } else if (!collection.answers.contains(node)) {
       reasons += name + " did not answer in time";
     }
   }
-  const bool needs_upgrade = collection.signers.size() - old < QuorumOf(collection.signers.size());
-  return {needs_upgrade ? Code::kUsage : Code::kUnavailable,
-          "no majority of the nodes has signed the answer" + reasons};
+  return Status::Unavailable("no majority of the nodes has signed the answer" + reasons);
 }
 
 void Statements::Report(NodeId node, bool is_outvoted, Collection* collection) {

@@ -50,7 +50,7 @@ class Statements {
   /// are open.
   [[nodiscard]] std::optional<Id> Begin(const chain::Head& head, const chain::Question& question);
   /// Returns nothing until the collection ends, which takes a few seconds at most. The error is kIntegrity
-  /// if the majority contradicts this node, and kUsage if too many nodes run an older release.
+  /// if the majority contradicts this node.
   [[nodiscard]] std::optional<Result<chain::SignedStatement>> Take(Id id);
 
   /// Computes and signs answers until the time is up. The driver calls it in each turn while is_busy().
@@ -109,7 +109,7 @@ class Statements {
   void Finish(Job* job, const Status& status, const StatementSources& sources);
   /// Compares the answers, and sets the verdict if it is known.
   void Evaluate(Collection* collection);
-  [[nodiscard]] Status ExplainFailure(const Collection& collection) const;
+  [[nodiscard]] static Status ExplainFailure(const Collection& collection);
   void Report(NodeId node, bool is_outvoted, Collection* collection);
 
   Core& core_;

@@ -29,7 +29,7 @@ CheckpointVotes CountCheckpointVotes(const Core& core, const Hash& digest, bool 
     const bool counts = core.IsThere(member.id) && core.Votes(member.id);
     if (counts && member.id == core.options.self) {
       count(digest, taking);
-    } else if (!counts || last->speaks < kThirdVersion || (last->full && last->tip < slot)) {
+    } else if (!counts || (last->full && last->tip < slot)) {
       ++votes.absent;
     } else if (last->checkpoint == slot) {
       count(last->digest, last->taking);

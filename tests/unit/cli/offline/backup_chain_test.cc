@@ -101,7 +101,7 @@ TEST_F(BackupChainTest, ABackupWithABaseIsRestoredToAnyBlockFromTheBaseOn) {
     const auto made = Restore({file}, {.slot = slot});
     ASSERT_TRUE(made.ok()) << made.status().message();
     EXPECT_EQ(made->base, kBase);
-    EXPECT_EQ(made->version, kThirdVersion);
+    EXPECT_EQ(made->version, kFloorVersion);
     EXPECT_EQ(made->cluster_key, pruned.trusted().cluster_key);
     EXPECT_EQ(made->decision->header.parent, pruned.At(slot).hash);
     EXPECT_EQ(backup::VouchesFor(*made->decision, kBase, pruned.Checkpoint().index()->digest()),
@@ -129,7 +129,7 @@ TEST_F(BackupChainTest, TheNewClusterHasTheNodesOfTheFile) {
     nodes_ = nodes;
     const auto made = Restore({file});
     ASSERT_TRUE(made.ok()) << made.status().message();
-    EXPECT_EQ(made->version, kFourthVersion);
+    EXPECT_EQ(made->version, kFloorVersion);
     EXPECT_EQ(made->nodes_before, (std::vector<NodeId>{1, 2, 3}));
     EXPECT_EQ(made->recoveries, (std::vector{std::pair(Slot{20}, made->decision->hash)}));
     EXPECT_NE(ConsequencesText(made.value()).find("CHANGE from nodes 1, 2 and 3 to node"),

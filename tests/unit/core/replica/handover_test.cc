@@ -9,10 +9,10 @@
 namespace cairn::replica {
 namespace {
 
-/// Node 1 of three, whose peers know TakeOver.
+/// Node 1 of three.
 class HandoverTest : public testing::Test {
  protected:
-  HandoverTest() { node_.Peer(2).speaks = node_.Peer(3).speaks = kSecondVersion; }
+  HandoverTest() { node_.Peer(2).speaks = node_.Peer(3).speaks = kFloorVersion; }
 
   /// A client of the leader asks that `to` should lead, and a quorum confirms the leader.
   void AskToLead(NodeId to, Token token = 99) {
@@ -82,9 +82,6 @@ TEST_F(HandoverTest, DoesNotStandAgainstItsSuccessor) {
 TEST_F(HandoverTest, RefusesANodeThatCannotLead) {
   node_.Lead();
   const paxos::Heartbeat fit = node_.Peer(3);
-  node_.Peer(3).speaks = kFirstVersion;
-  EXPECT_EQ(Refusal().code, Code::kUsage);
-  node_.Peer(3) = fit;
   node_.Peer(3).full = true;
   EXPECT_EQ(Refusal().message, "node 3 has a full disk");
   node_.Peer(3) = fit;
@@ -129,14 +126,12 @@ TEST_F(HandoverTest, ANodeThatStopsNeverStands) {
   EXPECT_TRUE(node_.Said<paxos::Prepare>().empty());
 }
 
-TEST_F(HandoverTest, ALeaderAmongOlderProgramsResignsWithoutANewMessage) {
-  node_.Peer(2).speaks = node_.Peer(3).speaks = kFirstVersion;
+TEST_F(HandoverTest, ALeaderResignsIfItsSuccessorDoesNotTakeOver) {
   node_.Lead();
   node_->Leave();
-  node_.Turns();
+  node_.Pass(kSecond);
   EXPECT_FALSE(node_->leading());
   EXPECT_FALSE(node_->HasLeft());
-  EXPECT_TRUE(node_.Said<paxos::TakeOver>().empty());
   const paxos::Heartbeat last = node_.Said<paxos::Heartbeat>(2).back();
   EXPECT_FALSE(last.leading || last.satisfied);
   EXPECT_EQ(last.heard, 0U) << "or the others would defer to its log";

@@ -38,6 +38,8 @@ class OneNode {
     std::uint64_t block_bytes = 0;
     std::uint64_t checkpoint_bytes = Options{}.checkpoint_bytes;
     Micros base_patience = Options{}.base_patience;
+    ClusterVersion floor =
+        kFirstVersion;  ///< The version of the default chain, so it is not raised.
   };
   explicit OneNode(Made made)
       : options_(OptionsOf(Completed(made))),
@@ -72,7 +74,8 @@ class OneNode {
     const Micros end = now_ + duration;
     while (now_ < end) {
       now_ += 10'000;
-      for (const auto& [id, heartbeat] : peers_) {
+      for (auto& [id, heartbeat] : peers_) {
+        heartbeat.wall = now_;
         Hear(id, heartbeat);
         if (heartbeat.leading) {
           paxos::Heartbeat copy = heartbeat;
@@ -231,6 +234,7 @@ class OneNode {
     options.max_slots_in_flight = made.slots_in_flight;
     options.was_member = made.was_member;
     options.key = made.key;
+    options.floor = made.floor;
     options.checkpoint_bytes = made.checkpoint_bytes;
     options.base_patience = made.base_patience;
     return options;

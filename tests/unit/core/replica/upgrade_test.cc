@@ -16,15 +16,6 @@ class GateTest : public ::testing::Test {
   static bool Says(const LocalAnswer& given, std::string_view words) {
     return given.answer.message.find(words) != std::string::npos;
   }
-  /// The requests of block 1, if peer 3 says this of itself.
-  static std::vector<Request> Formed(ClusterVersion speaks, ClusterVersion forms) {
-    OneNode node({.chain = {paxos::Genesis()}, .decided = 0});
-    node.Peer(2).speaks = node.Peer(2).version = kSecondVersion;
-    node.Peer(3).speaks = speaks;
-    node.Peer(3).version = forms;
-    node.Lead();
-    return node->acceptor().log().At(1)->requests;
-  }
 
   void LeadNewPrograms() {
     node_.Peer(2).speaks = node_.Peer(3).speaks = kSecondVersion;
@@ -45,30 +36,94 @@ class GateTest : public ::testing::Test {
   Token token_ = 100;
 };
 
-TEST_F(GateTest, AClusterFormsAtTheVersionThatAllNodesWant) {
-  const std::vector<Request> requests = Formed(kSecondVersion, kSecondVersion);
-  ASSERT_EQ(requests.size(), 2U);
-  EXPECT_EQ(requests[0].op, Op::kForm);
-  EXPECT_EQ(VersionOf(requests[1]), kSecondVersion);
-  EXPECT_EQ(Formed(kFirstVersion, kFirstVersion).size(), 1U);
-  EXPECT_EQ(Formed(kSecondVersion, kFirstVersion).size(), 1U);
-}
-
-TEST_F(GateTest, AClusterThatFormsAtVersionFourHasItsTableInBlockOne) {
-  for (const ClusterVersion third : {kThirdVersion, kFourthVersion}) {
-    OneNode node({.chain = {paxos::Genesis()}, .decided = 0});
+/// Node 1 of three, with the floor of a real node.
+class FloorAtANodeTest : public ::testing::Test {
+ protected:
+  OneNode& Make(OneNode::Made made = {}) {
+    made.floor = kFloorVersion;
+    OneNode& node = node_.emplace(std::move(made));
+    node.Peer(2).speaks = node.Peer(3).speaks = kFloorVersion;
     node->SetListed(paxos::VotersAs({1, 2, 3, 4}));
-    node.Peer(2).speaks = node.Peer(2).version = kFourthVersion;
-    node.Peer(3).speaks = node.Peer(3).version = third;
-    AcceptAll(node, node.Lead());
-    EXPECT_EQ(node.machine().version(), third);
-    const Members with_table{.all = paxos::VotersAs({1, 2, 3}), .changed = 1};
-    EXPECT_EQ(node.machine().members(),
-              third == kFourthVersion ? with_table : VotersOf(paxos::Roster(3)));
+    return node;
   }
+
+ private:
+  std::optional<OneNode> node_;
+};
+
+TEST_F(FloorAtANodeTest, AClusterFormsAtTheFloorAlthoughAPeerWantsLess) {
+  OneNode& node = Make({.chain = {paxos::Genesis()}, .decided = 0});
+  node.Peer(3).version = kFourthVersion;
+  AcceptAll(node, node.Lead());
+  EXPECT_EQ(node.machine().version(), kFloorVersion);
+  EXPECT_EQ(node.machine().members(), (Members{.all = paxos::VotersAs({1, 2, 3}), .changed = 1}));
 }
 
-TEST_F(GateTest, NewProgramsAloneRaiseNoVersion) {
+TEST_F(FloorAtANodeTest, AFileThatLacksAMemberDoesNotStopTheRaise) {
+  OneNode& node = Make();
+  node->SetListed(paxos::VotersAs({1, 2}));
+  const Ballot ballot = node.Lead();
+  node.Pass(100'000);
+  EXPECT_EQ(node.Tip(), 2U) << "the raise is sealed once";
+  AcceptAll(node, ballot);
+  EXPECT_EQ(node.machine().version(), kFloorVersion);
+  EXPECT_TRUE(node.machine().members().Votes(3, LifeOf(3)));
+}
+
+TEST_F(FloorAtANodeTest, WritesAndOrdersWaitForTheRaiseAndReadsDoNot) {
+  // The raise waits until this adopted readmission is applied.
+  std::vector<BlockPtr> chain = paxos::Chain(1);
+  chain.push_back(chain::Seal(2, chain[1]->hash, 2000, {MakeReadmitRequest(3, LifeOf(3))}));
+  OneNode& node = Make({.chain = chain});
+  const Ballot ballot = node.Campaign();
+  node.HearPromise(2, ballot);
+  node.Pass(10'000);
+  ASSERT_TRUE(node->leading());
+  node->Submit(1, PutOf(7, 1, "key", std::string(kMaxValueBytesAtFirst + 1, 'v')));
+  node.Pass(20'000);
+  EXPECT_EQ(node.Tip(), 2U);
+  EXPECT_TRUE(node.answers.empty());
+
+  AcceptAll(node, ballot);
+  node.Pass(20'000);
+  ASSERT_EQ(node.Tip(), 4U);
+  EXPECT_EQ(VersionNeeded(*node->acceptor().log().At(3)), kFloorVersion);
+  node->Read(2, "key");
+  node->Manage(
+      3, {.kind = api::ManageCall::Kind::kAdd, .node = 4, .address = paxos::EntryAs(4).address});
+  node.Turns();
+  node.Hear(2, paxos::ProbeAck{ballot, node.Said<paxos::Probe>().back().number});
+  node.Turns();
+  ASSERT_EQ(node.answers.size(), 1U);
+  EXPECT_EQ(node.answers[0].answer.code, Code::kNotFound);
+
+  AcceptAll(node, ballot);
+  AcceptAll(node, ballot);
+  ASSERT_EQ(node.answers.size(), 3U);
+  EXPECT_EQ(node.answers[1].answer.code, Code::kOk);
+  EXPECT_EQ(node.answers[2].answer.code, Code::kOk);
+}
+
+TEST_F(FloorAtANodeTest, APeerBelowTheFloorIsIgnoredAndReportedUntilItRestarts) {
+  OneNode& node = Make();
+  node.Peer(2).speaks = kFourthVersion;
+  node.Lose(3);
+  node.Pass(3 * kSecond);
+  EXPECT_FALSE(node->Hears(2));
+  const std::vector<Stranger> reported = node->fencing().TakeStrangers();
+  ASSERT_EQ(reported.size(), 1U);
+  EXPECT_EQ(reported[0].kind, Stranger::Kind::kOldRelease);
+
+  const paxos::Prepare prepare{BallotOf(9, 2), 1, BallotOf(5, 3), 1};
+  node.Hear(2, prepare);
+  node.Turns();
+  EXPECT_TRUE(node.Said<paxos::Promise>().empty());
+  node->Step({2, LifeOf(2), prepare, {.life = 77}});
+  node.Turns();
+  EXPECT_EQ(node.Said<paxos::Promise>().size(), 1U);
+}
+
+TEST_F(GateTest, AboveTheFloorNewReleasesAloneRaiseNoVersion) {
   LeadNewPrograms();
   node_.Pass(kSecond);
   EXPECT_EQ(node_.Tip(), 1U);

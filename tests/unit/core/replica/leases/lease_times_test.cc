@@ -17,7 +17,6 @@ class Ager {
  public:
   explicit Ager(api::LeaseId leases = 1, ClusterVersion version = kSecondVersion)
       : node({.chain = ChainOf(leases, version), .decided = GrantOf(leases)}), times(node.core) {
-    beat.speaks = kSecondVersion;
     beat.promised = BallotOf(5, 3);
     beat.decided = beat.tip = GrantOf(leases);
   }

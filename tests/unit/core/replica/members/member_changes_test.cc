@@ -273,14 +273,8 @@ TEST_F(MemberChangesTest, ALeaderStopsWhenTheRemovalThatItAdoptedIsDecided) {
 
 TEST_F(MemberChangesTest, TheUpgradeBringsTheFirstTableFromTheLeadersFile) {
   Lead({});
-  Ask(Kind::kAdd, 4);
-  EXPECT_NE(Answer().message.find("needs cluster version 4"), std::string::npos);
-  const api::ManageCall upgrade{.kind = Kind::kUpgrade, .version = kFourthVersion};
-  node()->SetListed(paxos::VotersAs({1, 2}));
-  Ask(upgrade);
-  EXPECT_NE(Answer().message.find("lacks node 3"), std::string::npos);
   node()->SetListed(paxos::VotersAs({1, 2, 3, 4}));
-  Ask(upgrade);
+  Ask({.kind = Kind::kUpgrade, .version = kFourthVersion});
   Accept({2});
   EXPECT_EQ(Answer().slot, 2U);
   EXPECT_EQ(node().machine().members(), (Members{.all = paxos::VotersAs({1, 2, 3}), .changed = 2}));

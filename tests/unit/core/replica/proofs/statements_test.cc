@@ -12,14 +12,8 @@ class StatementsTest : public SigningLeader {
  protected:
   void SetUp() override {
     SigningLeader::SetUp();
-    SetReleases({2, 3}, true);
-    head_ = {node_->heads().origin(), 3, Root(1)};
-  }
-  void SetReleases(const std::vector<NodeId>& nodes, bool is_new) {
-    for (const NodeId node : nodes) {
-      node_.Peer(node).signs_statements = is_new;
-    }
     node_.Pass(10'000);
+    head_ = {node_->heads().origin(), 3, Root(1)};
   }
   void Work() {
     node_->statements().Work(
@@ -153,24 +147,6 @@ TEST_F(StatementsTest, OnlyAMajoritySaysWhichNodeToStop) {
   EXPECT_NE(decided.find("stop it"), std::string::npos) << decided;
   EXPECT_EQ(differ(/*with_majority=*/false), decided);
   EXPECT_EQ(node_->statements().mismatch_count(), 3U);
-}
-
-TEST_F(StatementsTest, OlderReleasesAreNotAsked) {
-  SetReleases({2, 3}, false);
-  const Status verdict = VerdictOf(Begin());
-  EXPECT_TRUE(node_.Said<AskStatement>().empty());
-  EXPECT_EQ(verdict.code(), Code::kUsage);
-  EXPECT_NE(verdict.message().find("node 3 runs an older release"), std::string::npos);
-}
-
-TEST_F(StatementsTest, AReleaseThatSignsOnlyEntriesIsNotAskedForChanges) {
-  const Statements::Id id =
-      node_->statements()
-          .Begin(head_, {.kind = chain::Question::Kind::kChanges, .begin = {1}})
-          .value();
-  Work();
-  EXPECT_NE(VerdictOf(id).message().find("node 3 runs an older release"), std::string::npos);
-  EXPECT_TRUE(node_.Said<AskStatement>().empty());
 }
 
 TEST_F(StatementsTest, SilentPeersAreAskedAgainUntilTheTimeout) {

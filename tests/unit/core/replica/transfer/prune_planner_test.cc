@@ -64,11 +64,10 @@ TEST_F(PrunePlannerTest, BadCallsSealNothing) {
   EXPECT_EQ(node().Tip(), 1U);
 }
 
-TEST_F(PrunePlannerTest, BelowTheGateTheCallsNameTheVersion) {
+TEST_F(PrunePlannerTest, AnOrderIsNotSealedBelowItsVersion) {
   chain_ = paxos::Chain(1);
   Lead();
   Order(1);
-  EXPECT_NE(LastAnswer().message.find("needs cluster version 3"), std::string::npos);
   EXPECT_EQ(node().Tip(), 1U);
 }
 

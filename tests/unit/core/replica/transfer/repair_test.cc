@@ -61,8 +61,10 @@ class RepairAtANodeTest : public testing::Test {
       machine_.Apply(*chain_[slot]);
     }
     const LedgerHead head{paxos::BallotOf(5), paxos::BallotOf(5), 8, 8};
-    replica_.emplace(DefaultOptions(1, paxos::LifeOf(1), {1, 2, 3}, 1),
-                     Recovered{head, {chain_[8]}, {HoleIn(chain_, 3, 4)}, 10}, &machine_, now_);
+    Options options = DefaultOptions(1, paxos::LifeOf(1), {1, 2, 3}, 1);
+    options.floor = kFirstVersion;
+    replica_.emplace(options, Recovered{head, {chain_[8]}, {HoleIn(chain_, 3, 4)}, 10}, &machine_,
+                     now_);
   }
   void Tick(Micros duration) {
     for (const Micros end = now_ + duration; now_ < end;) {
