@@ -1,5 +1,7 @@
 """Stored clusters and backups of older cluster versions rise to version 5 without a command."""
 
+import shutil
+
 from harness.case import ProcessTest
 from harness.cluster import wait_until
 from harness.samples import SAMPLES, unpack
@@ -52,8 +54,25 @@ class Floor(ProcessTest):
         cluster = self.make_cluster(3, name="upgrade")
         unpack(AT_VERSION_2, cluster)
         for words in (("restore", cluster.directory / "backup.cairn"),
-                      ("recover", cluster[1].data, cluster[2].data, "--cluster-name", "upgrade")):
+                      ("recover", cluster[1].data, cluster[2].data, "--cluster-name", "upgrade",
+                       "--config", cluster.config)):
             out = cluster.directory / words[0]
             done = cluster.cairn(*words, "--out", out)
             self.assertIn("The new directories have cluster version 5", done.text, done)
             self.assertEqual(cluster.cairn("verify", out / "node1").code, 0)
+
+    def test_after_a_recovery_without_a_file_the_leader_records_the_addresses(self):
+        cluster = self.make_cluster(3, name="upgrade")
+        unpack(AT_VERSION_2, cluster)
+        out = cluster.directory / "out"
+        done = cluster.cairn("recover", cluster[1].data, cluster[2].data, "--cluster-name",
+                             "upgrade", "--out", out)
+        self.assertEqual(done.code, 0, done)
+        for node in cluster.nodes.values():
+            shutil.rmtree(node.data)
+            (out / f"node{node.id}").rename(node.data)
+        cluster.start()
+        cluster.put("k", "v")
+        self.assertEqual({node["cluster_version"] for node in cluster.settle()}, {5})
+        self.assertIn(f"client_port = {cluster.client_port(3)}\n",
+                      cluster.cairn("member", "list", "--toml").text)

@@ -248,6 +248,8 @@ void Restores::Rebuild(const Kept& kept, Random& dice) {
   }
   if (!HaveSameNodes(wanted.keys, fold.incarnations())) {
     world_->Note(Situation::kRestoredWithOtherMembers);
+  } else if (fold.members().changed == 0 && dice.Chance(0.5)) {
+    wanted.nodes = fold.members().all;  // As in `cairn recover` without a cluster file.
   }
   if (kept.base && fold.retention().agreed.slot < kept.base->base.slot) {
     wanted.prune =

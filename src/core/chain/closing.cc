@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -88,9 +89,15 @@ Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros w
   }
   const Members& before = closing.members;
   const Members after{.all = EntriesAt(last.slot() + 1, before, closing.nodes, closing.keys)};
-  std::vector<Request> requests = {VersionRequest(std::max(closing.version, kFloorVersion)),
-                                   MakeRecoverRequest(after.incarnations()),
-                                   MembersRequest({before.changed, after.all})};
+  const auto entry = [](const Member& node) { return std::tie(node.id, node.role, node.address); };
+  const bool has_table =
+      before.changed != 0 || !std::ranges::equal(before.all, after.all, {}, entry, entry);
+  std::vector<Request> requests = {
+      VersionRequest(std::max(closing.version, has_table ? kFloorVersion : kSecondVersion)),
+      MakeRecoverRequest(after.incarnations())};
+  if (has_table) {
+    requests.push_back(MembersRequest({before.changed, after.all}));
+  }
   if (closing.signers.last != 0) {
     Signers voters = closing.keys;
     std::erase_if(voters, [&after](const auto& each) {

@@ -2,9 +2,10 @@
 // The closing block ends the chain that `cairn restore` or `cairn recover` has kept, and begins a new era.
 // Its hash names the era (core/replica/fencing/era.h). Its requests, in order:
 //
-//   kVersion    the chain's cluster version, and at least kFloorVersion
+//   kVersion    the chain's cluster version, and at least kFloorVersion if the block has a table
 //   kRecover    a new incarnation of each voter
-//   kMembers    the new cluster's table
+//   kMembers    the new cluster's table. It is left out if the chain has no table, and no cluster file names
+//               the nodes' addresses. The first leader then raises the version, with the addresses of its file
 //   kIdentify   the voters' new keys for heads. Nobody vouches for them (recovery.h), so a verifier must name
 //               this block. It is left out if the chain names no signers yet.
 //   kPrune      only if the kept chain has a base and ends before the record that names the base's digest

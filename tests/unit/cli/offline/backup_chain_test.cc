@@ -101,7 +101,7 @@ TEST_F(BackupChainTest, ABackupWithABaseIsRestoredToAnyBlockFromTheBaseOn) {
     const auto made = Restore({file}, {.slot = slot});
     ASSERT_TRUE(made.ok()) << made.status().message();
     EXPECT_EQ(made->base, kBase);
-    EXPECT_EQ(made->version, kFloorVersion);
+    EXPECT_EQ(made->version, kThirdVersion);
     EXPECT_EQ(made->cluster_key, pruned.trusted().cluster_key);
     EXPECT_EQ(made->decision->header.parent, pruned.At(slot).hash);
     EXPECT_EQ(backup::VouchesFor(*made->decision, kBase, pruned.Checkpoint().index()->digest()),

@@ -85,7 +85,7 @@ TEST_F(RebuildTest, TheDecisionNamesNewIncarnationsOfAllNodes) {
   EXPECT_EQ(made->decision->slot(), 7U);
   EXPECT_EQ(made->decision->header.parent, chain_[6]->hash);
   EXPECT_EQ(made->decision->header.time, kNow);
-  ASSERT_EQ(made->decision->requests.size(), 4U);  // This chain names no signers.
+  ASSERT_EQ(made->decision->requests.size(), 3U);  // This chain names no signers.
   EXPECT_EQ(made->decision->requests[1].op, Op::kRecover);
   std::set<Incarnation> drawn = {old, 0xA1, 0xA2, 0xA3, 0};
   const Incarnations named = IncarnationsIn(*made->decision);

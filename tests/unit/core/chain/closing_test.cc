@@ -24,16 +24,15 @@ Closing OfTheSameNodes(Slot listed) {
           .doubted = 3};
 }
 
-TEST(Closing, NamesTheFloorIncarnationsMembersKeysAndTheTimeAsRevision) {
+TEST(Closing, NamesVersionIncarnationsKeysAndTheTimeAsRevision) {
   const BlockPtr block = SealClosing(*LastKept(), OfTheSameNodes(2), kLastKept + 50).value();
   EXPECT_TRUE(VerifyLink(*LastKept(), *block).ok());
-  ASSERT_EQ(block->requests.size(), 5U);
-  EXPECT_EQ(VersionOf(block->requests[0]), kFloorVersion);
-  EXPECT_EQ(MembersAfter(OfTheSameNodes(2).members, *block).changed, 8U);
+  ASSERT_EQ(block->requests.size(), 4U);
+  EXPECT_EQ(VersionOf(block->requests[0]), kSecondVersion);
   EXPECT_EQ(IncarnationsIn(*block), (Incarnations{{1, 11}, {2, 12}}));
-  EXPECT_EQ(DecodeSigners(block->requests[3].value).value(), (SignerList{2, NewNodes()}));
+  EXPECT_EQ(DecodeSigners(block->requests[2].value).value(), (SignerList{2, NewNodes()}));
   Slot doubted = 0;
-  EXPECT_EQ(SkipOf(block->requests[4], &doubted), kTicksOfLastKept + 5);
+  EXPECT_EQ(SkipOf(block->requests[3], &doubted), kTicksOfLastKept + 5);
   EXPECT_EQ(doubted, 3U);
   EXPECT_EQ(SkipIn(*block), kTicksOfLastKept + 5);
   EXPECT_EQ(SkipIn(*LastKept()), std::nullopt);
@@ -41,15 +40,24 @@ TEST(Closing, NamesTheFloorIncarnationsMembersKeysAndTheTimeAsRevision) {
 
 TEST(Closing, NamesNoKeysInAChainWithoutSigners) {
   EXPECT_EQ(SealClosing(*LastKept(), OfTheSameNodes(0), kLastKept + 1).value()->requests.size(),
-            4U);
+            3U);
 }
 
-TEST(Closing, OtherNodesTakeThePlaceOfAllSigners) {
+TEST(Closing, KnownAddressesBringTheFirstTableAndTheFloor) {
+  Closing closing = OfTheSameNodes(2);
+  closing.nodes[0].address.host = "one";
+  const BlockPtr block = SealClosing(*LastKept(), closing, kLastKept + 1).value();
+  EXPECT_EQ(VersionOf(block->requests[0]), kFloorVersion);
+  EXPECT_EQ(MembersAfter(closing.members, *block).Find(1)->address.host, "one");
+}
+
+TEST(Closing, OtherNodesOpenTheGateAndTakeThePlaceOfAllSigners) {
   Closing closing = OfTheSameNodes(2);
   closing.nodes = {{.id = 2}, {.id = 5, .address = {"five", 1, 2}}};
   closing.keys = {{2, {12, {{3, 4}}}}, {5, {15, {{1, 2}}}}};
   const BlockPtr block = SealClosing(*LastKept(), closing, kLastKept + 1).value();
   ASSERT_EQ(block->requests.size(), 5U);
+  EXPECT_EQ(VersionOf(block->requests[0]), kFloorVersion);
   const Members after = MembersAfter(closing.members, *block);
   EXPECT_EQ(after.changed, 8U);
   EXPECT_FALSE(after.open);
