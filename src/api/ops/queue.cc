@@ -66,7 +66,6 @@ void Queue::Advance() {
     case Phase::kEntering:
       return TakeEntry();
     case Phase::kLooking:
-    case Phase::kChecking:
       return TakeRead();
     case Phase::kWaiting:
       return TakeChanges();
@@ -102,41 +101,45 @@ void Queue::TakeEntry() {
 
 void Queue::Look() {
   Query query = FirstInQueue(candidacy_.name);
-  query.shape.keys_only = query.shape.descending = true;
-  query.shape.filter.most_created = created_ - 1;
+  query.shape = {.keys_only = true, .filter = {.most_created = created_}};
   phase_ = Phase::kLooking;
+  has_key_ = false;
   found_.reset();
   Await(&scan_.emplace(std::move(query), terms()));
 }
 
 void Queue::TakeRead() {
+  for (const api::Entry& entry : scan_->entries()) {
+    if (entry.created == created_) {
+      has_key_ = has_key_ || entry.key == key_;
+    } else if ((!found_ || entry.created > found_->created) &&
+               (candidacy_.is_candidate == nullptr ||
+                candidacy_.is_candidate(entry, candidacy_.name + "/"))) {
+      found_ = entry;
+    }
+  }
   if (!scan_->entries().empty()) {
-    found_ = std::move(scan_->entries().front());
     return;
   }
   if (!scan_->status().ok()) {
     return TakeFailure(scan_->status());
   }
   revision_ = scan_->summary().revision;
-  if (phase_ == Phase::kChecking) {
-    End(found_ && found_->created == created_
-            ? Status()
-            : Status(Code::kNotFound, "its key was deleted while it waited in the queue"));
-  } else if (found_) {
-    may_delete_ = true;
-    phase_ = Phase::kWaiting;
-    Await(&watch_.emplace(WatchQuery{.from = found_->key,
-                                     .to = api::KeyAfter(found_->key),
-                                     .after = Position{.revision = revision_},
-                                     .keys_only = true,
-                                     .stale = true,
-                                     .goes_on = true},
-                          terms()));
-  } else {
-    phase_ = Phase::kChecking;
-    Await(&scan_.emplace(
-        Query{.from = key_, .to = api::KeyAfter(key_), .shape = {.keys_only = true}}, terms()));
+  if (!found_) {
+    return End(has_key_
+                   ? Status()
+                   : Status(Code::kNotFound, "its key was deleted while it waited in the queue"));
   }
+  may_delete_ = true;
+  phase_ = Phase::kWaiting;
+  Await(&watch_.emplace(WatchQuery{.from = found_->key,
+                                   .to = api::KeyAfter(found_->key),
+                                   .after = Position{.revision = revision_},
+                                   .keys_only = true,
+                                   .stale = candidacy_.watch.stale,
+                                   .goes_on = true,
+                                   .wait_ms = candidacy_.watch.wait_ms},
+                        terms()));
 }
 
 void Queue::TakeChanges() {

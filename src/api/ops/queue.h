@@ -1,7 +1,7 @@
 #pragma once
 // Waits for a lock, or to win an election, by etcd's recipe. Each candidate has a key below NAME/ with its
 // lease. The oldest key is first, and each other one waits for the end of the key created right before it.
-// `cairn lock` and `etcdctl lock` use the same keys.
+// `cairn lock`, the library and etcd's services run this op, and `etcdctl lock` uses the same keys.
 //
 // The op ends with ok when its key is first, and with kNotFound if that key is gone by then. Once it has its
 // key, it outlasts any time without a leader. While it waits, it has an empty output about every second.
@@ -24,6 +24,10 @@ struct Candidacy {
   std::string value = {};
   api::LeaseId lease = 0;
   std::uint32_t grant_seconds = 0;  ///< Not 0: the op first grants the lease, for so long.
+  /// Selects the keys below `prefix` that are candidates. Null: all keys are, as in etcd.
+  bool (*is_candidate)(const api::Entry& entry, const std::string& prefix) = nullptr;
+  /// The watch of the preceding key uses `stale` and `wait_ms` from this query.
+  WatchQuery watch = {.stale = true};
 };
 
 /// The key of a lease in a queue, as etcd spells it.
@@ -50,9 +54,8 @@ class Queue final : public Compound {
     kNew,
     kGranting,
     kEntering,
-    kLooking,   ///< For the key before its own.
-    kWaiting,   ///< For the end of that key.
-    kChecking,  ///< That its own key is still there.
+    kLooking,  ///< Reads its own key and the preceding key.
+    kWaiting,  ///< Waits for the deletion of the preceding key.
     kLeaving,
     kDeleting,
   };
@@ -76,7 +79,8 @@ class Queue final : public Compound {
   Revision written_ = 0;
   Revision revision_ = 0;
   bool may_delete_ = false;
-  std::optional<api::Entry> found_;
+  bool has_key_ = false;             // The last read has found its own key.
+  std::optional<api::Entry> found_;  // The preceding key.
   std::optional<Write> grant_;
   std::optional<Transact> write_;
   std::optional<Scan> scan_;

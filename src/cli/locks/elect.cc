@@ -32,13 +32,13 @@ int RunCandidate(const Election& election, client::Client* client, const Streams
                  bool json) {
   CatchEnd();
   client::KeptLease lease(election.seconds, client);
-  client::Place place(election.name, election.value, &lease, client);
   bool ended = false;
   const auto goes_on = [&ended] { return !(ended = ended || TakeEnd() != 0); };
-  const Result<bool> elected = place.Enter(goes_on);
-  Status status = elected.status();
-  if (elected.ok() && elected.value()) {
-    Say(streams, json, election.value, place.revision());
+  const Result<Revision> token =
+      client::AwaitTurn(election.name, election.value, &lease, client, goes_on);
+  Status status = token.status();
+  if (token.ok() && token.value() != 0) {
+    Say(streams, json, election.value, token.value());
     while (status.ok() && goes_on()) {
       ::usleep(client::KeptLease::kKeepEvery);
       status = lease.Keep() ? Status::Ok() : Status::Unavailable("the leadership was lost");

@@ -41,13 +41,13 @@ int Attend(const SupervisedCommand& command, client::KeptLease* lease, const Str
 int RunLock(const LockCommand& lock, client::Client* client, const Streams& streams, bool json) {
   CatchEnd();
   client::KeptLease lease(lock.seconds, client);
-  client::Place place(lock.name, "waits", &lease, client);
-  const Result<bool> first = place.Enter([] { return TakeEnd() == 0; });
-  Status status = first.ok() && (!first.value() || TakeEnd() != 0)
+  const Result<Revision> token =
+      client::AwaitTurn(lock.name, "waits", &lease, client, [] { return TakeEnd() == 0; });
+  Status status = token.ok() && (token.value() == 0 || TakeEnd() != 0)
                       ? Status::Other("interrupted while waiting for the lock")
-                      : first.status();
+                      : token.status();
   if (status.ok()) {
-    ::setenv("CAIRN_LOCK_REVISION", std::to_string(place.revision()).c_str(), 1);
+    ::setenv("CAIRN_LOCK_REVISION", std::to_string(token.value()).c_str(), 1);
     const auto child = SupervisedCommand::Start(lock.command, lease.LostAt(), lease.Grace());
     status = child.status();
     if (child.ok()) {

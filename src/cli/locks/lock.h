@@ -1,5 +1,5 @@
 #pragma once
-// `cairn lock`: runs a command while it holds a lock. How holders follow one another: client/recipes/place.h.
+// `cairn lock`: runs a command while it holds a lock. api/ops/queue.h describes the queue.
 
 #include <cstdint>
 #include <string>

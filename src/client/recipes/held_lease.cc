@@ -28,13 +28,13 @@ HeldLease::~HeldLease() {
 Status HeldLease::Grant() { return StartIf(lease_.Grant()); }
 
 Status HeldLease::Lock(const std::string& name, Micros patience) {
-  Place place(name, "waits", &lease_, client_.get());
   const Micros until = system::MonotonicNow() + patience;
-  const Result<bool> first = place.Enter([until] { return system::MonotonicNow() < until; });
-  token_ = place.revision();
-  return StartIf(first.ok() && !first.value()
+  const Result<Revision> token = AwaitTurn(name, "waits", &lease_, client_.get(),
+                                           [until] { return system::MonotonicNow() < until; });
+  token_ = token.ok() ? token.value() : 0;
+  return StartIf(token.ok() && token_ == 0
                      ? Status::Unavailable("the lock did not become free before the timeout")
-                     : first.status());
+                     : token.status());
 }
 
 bool HeldLease::held() const { return system::MonotonicNow() < lost_at_; }

@@ -1,12 +1,11 @@
 #include "client/recipes/place.h"
 
+#include <algorithm>
 #include <charconv>
 #include <optional>
 #include <string_view>
-#include <utility>
 
-#include "api/transaction_format.h"
-#include "base/text/text.h"
+#include "api/ops/queue.h"
 
 namespace cairn::client {
 namespace {
@@ -32,71 +31,41 @@ bool IsPlace(const api::Entry& entry, const std::string& prefix) {
 
 }  // namespace
 
-Place::Place(const std::string& queue, std::string value, KeptLease* lease, Client* client)
-    : client_(client),
-      lease_(lease),
-      value_(std::move(value)),
-      prefix_(queue + "/"),
-      key_(prefix_ + text::ClientText(lease->id())) {}
-
-Result<bool> Place::Enter(const std::function<bool()>& goes_on) {
-  if (Status granted = lease_->Grant(); !granted.ok()) {
+Result<Revision> AwaitTurn(const std::string& queue, const std::string& value, KeptLease* lease,
+                           Client* client, const std::function<bool()>& goes_on) {
+  if (Status granted = lease->Grant(); !granted.ok()) {
     return granted;
   }
-  const OperationResult put = client_->Do(
-      {Op::kTxn,
-       {},
-       api::EncodeTransaction(
-           {.then = {api::TxnPut{.key = key_, .value = value_, .lease = lease_->id()}}})});
-  if (!put.ok()) {
-    return Status(put.code, put.message);
+  // A watch must be answered within the client's timeout, which the lease shortens to its grace time.
+  ops::WatchQuery watch = client->WatchOf({});
+  watch.wait_ms =
+      static_cast<std::uint32_t>(std::min<Micros>(watch.wait_ms, lease->Grace() / 2000));
+  ops::Queue op(client->FreshSession(),
+                {.name = queue,
+                 .value = value,
+                 .lease = lease->id(),
+                 .is_candidate = IsPlace,
+                 .watch = watch},
+                Client::kTerms);
+  bool has_lease = true;
+  const auto waits = [&] { return (has_lease = lease->Renew()) && goes_on(); };
+  (void)client->Drive(op, waits);
+  if (op.ended() && !op.status().ok()) {
+    const Code code = op.status().code();
+    return Status(code == Code::kNotFound ? Code::kNoLease : code, op.status().message());
   }
-  revision_ = put.revision;
-  lease_->Require(key_);
-  do {
-    if (!lease_->Renew()) {
-      return Status(Code::kNoLease, "its lease ended while it waited in the queue");
+  lease->Require(op.key());
+  for (bool is_first = op.ended(); is_first; is_first = goes_on()) {
+    has_lease = lease->Renew();
+    if (!has_lease) {
+      break;
     }
-    Result<bool> first = IsFirst();
-    if (first.ok() ? first.value() && lease_->IsFresh()
-                   : first.status().code() != Code::kUnavailable) {
-      return first;
+    if (lease->IsFresh()) {
+      return op.created();
     }
-  } while (goes_on());
-  return false;
-}
-
-Result<bool> Place::IsFirst() {
-  std::string before;
-  Revision newest = 0;
-  RangeRead read;
-  bool here = false;
-  const Status status = client_->Range(
-      {.from = prefix_, .to = api::EndOfPrefix(prefix_), .keys_only = true}, 0,
-      [&](const api::Entry& entry) {
-        here = here || entry.key == key_;
-        if (IsPlace(entry, prefix_) && entry.created < revision_ && entry.created > newest) {
-          newest = entry.created;
-          before = entry.key;
-        }
-      },
-      &read);
-  if (!status.ok()) {
-    return status;
   }
-  if (!here) {
-    return Status(Code::kNoLease, "its lease ended while it waited in the queue");
-  }
-  if (newest == 0) {
-    return true;
-  }
-  api::RangeCall next{.from = before,
-                      .to = api::KeyAfter(before),
-                      .keys_only = true,
-                      .revision = read.revision,
-                      .goes_on = true};  // Else a compaction meanwhile would end each wait at once.
-  (void)client_->NextChanges(&next);
-  return false;
+  return has_lease ? Result<Revision>(Revision{0})
+                   : Status(Code::kNoLease, "its lease ended while it waited in the queue");
 }
 
 Status Observe(const std::string& queue, Client* client, const std::function<bool()>& goes_on,

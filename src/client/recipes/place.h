@@ -1,11 +1,8 @@
 #pragma once
-// A place in a queue that the cluster keeps, for locks and elections.
+// Locks and elections for a blocking client: runs the op of api/ops/queue.h, and keeps its lease alive.
 //
-// Whoever wants the lock NAME writes a key below NAME/ with a lease of its own. The one that was
-// created first holds the lock; the others wait in turn, each for the key created right before its
-// own (the recipe of ZooKeeper and etcd). The revision at which the holder's key was created is the
-// fencing token: it only grows from holder to holder, so that a resource can refuse one that does not
-// yet know that it has lost the lock (Kleppmann 2016). The place is lost with its lease, or if somebody deletes its key.
+// The revision that created the holder's key is the fencing token. It grows from holder to holder, so a
+// resource can refuse a holder that has lost the lock without noticing (Kleppmann 2016).
 
 #include <functional>
 #include <string>
@@ -14,29 +11,12 @@
 
 namespace cairn::client {
 
-class Place {
- public:
-  /// `value`: what others can read at the place. Owns neither the lease nor the client.
-  Place(const std::string& queue, std::string value, KeptLease* lease, Client* client);
-
-  /// Grants the lease, enters the queue, and waits until this place is the first one. False if
-  /// `goes_on`, which is asked about every second, ended the wait. kNoLease if the lease is lost.
-  /// Whatever it returns: the lease must be ended.
-  Result<bool> Enter(const std::function<bool()>& goes_on);
-  /// The fencing token.
-  [[nodiscard]] Revision revision() const { return revision_; }
-
- private:
-  /// True if this place is the first one. Waits for a moment if it is not.
-  Result<bool> IsFirst();
-
-  Client* client_;
-  KeptLease* lease_;
-  std::string value_;
-  std::string prefix_;
-  std::string key_;
-  Revision revision_ = 0;
-};
+/// Grants the lease, enters the queue with `value`, and waits until the key is first. Returns the fencing
+/// token, or 0 if `goes_on`, which is called about every second, has ended the wait. Returns kNoLease if the
+/// lease or the key is lost. The caller must end the lease in every case.
+[[nodiscard]] Result<Revision> AwaitTurn(const std::string& queue, const std::string& value,
+                                         KeptLease* lease, Client* client,
+                                         const std::function<bool()>& goes_on);
 
 /// Calls `see` with the first place of the queue (null: the queue is empty), now and whenever it changes.
 /// It waits for a cluster that is unavailable. `goes_on` is asked about every second; false ends it.

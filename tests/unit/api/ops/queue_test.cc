@@ -78,6 +78,20 @@ TEST_F(QueueTest, ACandidateWhoseKeyIsGoneDoesNotWin) {
   EXPECT_EQ(queue.status().code(), Code::kNotFound);
 }
 
+TEST_F(QueueTest, AnyOlderKeyBlocksUnlessTheCandidacyExcludesIt) {
+  node_.Put("q/config", "x");
+  Queue as_in_etcd(&node_.session, {.name = "q", .lease = 1});
+  EXPECT_TRUE(Waits(&as_in_etcd));
+  const auto has_lease = [](const api::Entry& entry, const std::string&) {
+    return entry.lease != 0;
+  };
+  Queue selective(&node_.session, {.name = "q", .lease = 2, .is_candidate = has_lease});
+  EXPECT_TRUE(Waits(&selective));
+  Delete(1);
+  ASSERT_FALSE(Waits(&selective));
+  EXPECT_TRUE(selective.status().ok());
+}
+
 TEST_F(QueueTest, ALeaseIsGrantedOnlyOnRequest) {
   Queue without(&node_.session, {.name = "q", .lease = 9});
   ASSERT_FALSE(Waits(&without));

@@ -4,6 +4,7 @@
 
 #include <atomic>
 
+#include "api/transaction_format.h"
 #include "client/library/library.h"
 #include "unit/client/fake_cluster.h"
 
@@ -49,10 +50,14 @@ TEST_F(LibraryLeaseTest, ALeaseIsKeptAliveUntilTheClusterNoLongerHasItAndThenItI
 }
 
 TEST_F(LibraryLeaseTest, ALockThatAnotherOneHoldsIsNotTaken) {
-  fake_.SetAnswers([](const api::CallBody& body) -> std::optional<api::ReplyBody> {
-    // Nobody says who is first.
-    return std::holds_alternative<api::Write>(body) ? std::optional(client::FakeCluster::Ok(11))
-                                                    : std::nullopt;
+  const api::Entry own{.key = "L/1", .revision = 5, .created = 5, .version = 1};
+  const std::string entered =
+      api::EncodeResult({.succeeded = true, .parts = {{}, {.count = 1, .entries = {own}}}});
+  fake_.SetAnswers([&entered](const api::CallBody& body) -> std::optional<api::ReplyBody> {
+    // No node answers the read of the queue.
+    return std::holds_alternative<api::Write>(body)
+               ? std::optional(client::FakeCluster::Ok(11, entered))
+               : std::nullopt;
   });
   std::unique_ptr<Lease> lock;
   const Client::Reply refused = client_.Lock("L", std::chrono::milliseconds(1), {}, &lock);

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "api/transaction_format.h"
 #include "base/text/text.h"
 #include "unit/client/fake_cluster.h"
 
@@ -81,12 +82,16 @@ TEST(PlaceTest, ANewLeaseIsPositiveAndHasNoLeadingZero) {
 TEST(PlaceTest, APlaceThatTheClusterNoLongerHasIsLost) {
   FakeCluster fake(3);
   Client client(fake.cluster, {}, fake.MakeEnvironment());
-  fake.SetAnswers([](const api::CallBody& body) {
-    return std::holds_alternative<api::Write>(body) ? FakeCluster::Ok(11) : api::RangePart{};
-  });
   KeptLease lease(10, &client);
-  Place place("q", "me", &lease, &client);
-  EXPECT_EQ(place.Enter([] { return true; }).status().code(), Code::kNoLease);
+  const api::TxnResult entered{
+      .succeeded = true, .parts = {{}, {.count = 1, .entries = {PlaceOf(lease.id(), 5, "")}}}};
+  fake.SetAnswers([&entered](const api::CallBody& body) {
+    return std::holds_alternative<api::Write>(body)
+               ? FakeCluster::Ok(11, api::EncodeResult(entered))
+               : api::RangePart{};
+  });
+  EXPECT_EQ(AwaitTurn("q", "me", &lease, &client, [] { return true; }).status().code(),
+            Code::kNoLease);
 }
 
 }  // namespace
