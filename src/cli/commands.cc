@@ -18,8 +18,6 @@
 #include "cli/locks/lease_verbs.h"
 #include "cli/proofs/proof_commands.h"
 #include "cli/render/stop_words.h"
-#include "cli/shell/shell.h"
-#include "cli/terminal/line_editor.h"
 #include "cli/verb.h"
 #include "client/admin.h"
 #include "client/cluster_faults.h"
@@ -31,6 +29,9 @@ namespace {
 int RunStatus(const Invocation& verb) {
   const client::Survey survey = client::SurveyNodes(*verb.client);
   const Summary summary = Summarize(survey.members);
+  if (verb.json && verb.streams.console != nullptr) {
+    Finish(verb, {"status", {}, {}}, client::ResultOf(summary.problem), "");
+  }
   if (verb.json) {
     *verb.streams.out << text::Dump(StatusJson(survey.members, summary, survey.others)) << "\n";
     for (const std::string& warning : summary.warnings) {
@@ -186,56 +187,6 @@ void AddFaults(CLI::App* app, const std::shared_ptr<Context>& context) {
   }
 }
 
-int RunClientShell(const Context& context, client::Client* client, NodeId node) {
-  const Streams& streams = context.streams;
-  terminal::LineEditor editor("client " + std::to_string(node) + "> ", Shell::CommandNames());
-  const auto print = [&streams](const std::string& text) {
-    *streams.out << text;
-    streams.out->flush();
-  };
-  Shell shell(
-      client, context.global->json, print,
-      [&streams](const std::string& note) { *streams.err << note << std::flush; },
-      streams.to_terminal);
-  if (editor.interactive()) {
-    const Status status = client->Reconnect(node);
-    *streams.err << (status.ok() ? "connected to node " + std::to_string(node) : status.message())
-                 << "; type help for the commands, or e to exit\n";
-  }
-  const bool left = RunShell(&shell, &editor);
-  if (!editor.error().ok()) {
-    return Refuse(streams, context.global->json, "client",
-                  Status(editor.error().code(), "can't read the commands from standard input: " +
-                                                    editor.error().message() +
-                                                    "; the earlier lines were executed"));
-  }
-  if (editor.interactive()) {
-    *streams.err << (left ? "goodbye\n" : "\ngoodbye\n");
-    return 0;
-  }
-  const int written = Written(streams, Code::kOk);
-  return written != 0 ? written : shell.exit_code();
-}
-
-void AddShell(CLI::App* app, const std::shared_ptr<Context>& context) {
-  auto node = std::make_shared<NodeId>(0);
-  auto only = std::make_shared<bool>(false);
-  CLI::App* verb = app->add_subcommand(
-      "client", "Open a console that reads commands from the terminal or a pipe");
-  AddGlobalOptions(verb, context->global);
-  AddNode(verb, "ID", node.get(), "the node to talk to first")->required();
-  verb->add_flag("--only", *only, "talk to no other node, even if this one fails");
-  verb->callback([context, node, only] {
-    const Result<std::unique_ptr<client::Client>> client = OpenClient(*context, *node);
-    if (client.ok() && *only) {
-      client.value()->UseOnly(*node);
-    }
-    *context->exit_code =
-        client.ok() ? RunClientShell(*context, client.value().get(), *node)
-                    : Refuse(context->streams, context->global->json, "client", client.status());
-  });
-}
-
 }  // namespace
 
 void AddClientCommands(CLI::App* app, GlobalOptions* global, int* exit_code, Streams streams) {
@@ -251,7 +202,6 @@ void AddClientCommands(CLI::App* app, GlobalOptions* global, int* exit_code, Str
   AddRetentionCommands(app, context);
   AddFaults(app, context);
   AddCrashtest(app, context);
-  AddShell(app, context);
   AddBench(app, global, exit_code, context->streams);
   AddTrace(app, global, exit_code, context->streams);
 }

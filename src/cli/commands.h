@@ -1,5 +1,5 @@
 #pragma once
-// The client's one-shot verbs, `cairn put get del status chain fault bench`, and `cairn client`.
+// The client's one-shot verbs, `cairn put get del status chain fault bench`.
 // Data goes to standard output, everything else to standard error. With --json, errors are data,
 // too. Exit codes are those of base/common/status.h.
 

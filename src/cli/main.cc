@@ -32,14 +32,12 @@
 #include "cli/inspect_command.h"
 #include "cli/invocation.h"
 #include "cli/offline/quorum_loss_recovery.h"
-#include "cli/path_options.h"
+#include "cli/parser.h"
 #include "cli/proofs/prove.h"
 #include "cli/release.h"
 #include "cli/server/server.h"
-#include "cli/time_options.h"
-#include "cli/usage.h"
+#include "cli/shell/shell.h"
 #include "cli/verify_command.h"
-#include "cli/word_order.h"
 #include "core/chain/block_format.h"
 #include "net/codec/wire.h"
 #include "node/start/needs.h"
@@ -197,19 +195,17 @@ std::string Version() {
          cairn::cli::ReleaseWords();
 }
 
-/// Checks what every verb needs, before anything is opened. Returns the exit code if something is
-/// missing.
-int CheckNeeds(const std::vector<std::string>& words) {
-  const std::string_view verb = words.empty() ? std::string_view() : words.front();
-  if (verb.empty() || verb.front() == '-' || verb == "help" || verb == "version") {
-    return 0;
+/// Ends the process if it lacks what the command needs. Call this before anything is opened.
+void CheckNeeds(const std::string& command) {
+  if (command == "help" || command == "version") {
+    return;
   }
   const cairn::Status status = cairn::start::CheckLimits(
-      verb == "server" ? cairn::start::NeedsOfServer() : cairn::start::NeedsOfTool());
+      command == "server" ? cairn::start::NeedsOfServer() : cairn::start::NeedsOfTool());
   if (!status.ok()) {
     std::cerr << "cairn: " << status.message() << std::endl;
+    ::_exit(cairn::ExitCode(status.code()));
   }
-  return cairn::ExitCode(status.code());
 }
 
 }  // namespace
@@ -236,6 +232,7 @@ int main(int argc, char** argv) {
   cairn::cli::AddInit(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddDev(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddClientCommands(&app, &global, &exit_code);
+  cairn::cli::AddShell(&app, &global, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddKeys(&app, &global, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddProve(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddVerify(&app, &global, &exit_code, cairn::cli::RealStreams());
@@ -244,22 +241,11 @@ int main(int argc, char** argv) {
   cairn::cli::AddHelp(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddRestore(&app, &exit_code, cairn::cli::RealStreams());
   cairn::cli::AddImport(&app, &exit_code, cairn::cli::RealStreams());
-  cairn::cli::ReadDurationsAsSeconds(&app);
-  cairn::cli::ExpandHomeInPaths(&app);
-  cairn::cli::WarnOfCommandsAsPaths(&app, &std::cerr);
-  const std::vector<std::string> typed(argv + 1, argv + argc);
-  const std::vector<std::string> words =
-      cairn::cli::VerbFirst(cairn::cli::DescribeProgram(app), typed);
+  app.parse_complete_callback([&app] { CheckNeeds(app.get_subcommands().front()->get_name()); });
   // If a file would become too large, that is an error and must not end the process.
   std::signal(SIGXFSZ, SIG_IGN);
-  if (const int short_of = CheckNeeds(words); short_of != 0) {
-    ::_exit(short_of);
-  }
-  try {
-    app.parse(std::vector<std::string>(words.rbegin(), words.rend()));
-  } catch (const CLI::ParseError& error) {
-    exit_code = cairn::cli::SayParseError(app, error, typed, cairn::cli::RealStreams());
-  }
+  const std::vector<std::string> typed(argv + 1, argv + argc);
+  (void)cairn::cli::ParseAndRun(&app, typed, cairn::cli::RealStreams(), &exit_code);
   std::cout.flush();
   // The console's thread may still wait for a line, so no destructor of a global may wait for it.
   ::_exit(exit_code);

@@ -10,6 +10,10 @@
 
 #include "client/link/transport.h"
 
+namespace cairn::client {
+class Client;
+}  // namespace cairn::client
+
 namespace cairn::cli {
 
 /// Options that every verb has.
@@ -30,6 +34,9 @@ struct Streams {
   bool to_terminal = false;  ///< `out` is a terminal, which would obey control characters.
   /// Like `read`, but returns what is there when the input pauses; nothing only at its end.
   std::function<Result<std::string>(std::size_t most)> read_some = read;
+  /// The client of the console at which the command was typed; null outside a console. Such a command
+  /// must not handle signals, and has no standard input.
+  client::Client* console = nullptr;
 };
 [[nodiscard]] Streams RealStreams();
 

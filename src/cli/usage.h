@@ -1,5 +1,6 @@
 #pragma once
-// Explains to a person why the command line is invalid. The parser's own messages are never shown.
+// Explains why a command line is invalid. Decides by the type of CLI11's error and by the parser's state, and
+// never by the error's text, which differs between releases of CLI11.
 
 #include <CLI/CLI.hpp>
 #include <string>
@@ -10,13 +11,16 @@
 
 namespace cairn::cli {
 
-/// Handles `error`, which was thrown when `typed` (without the program's name) was parsed in the
-/// order of VerbFirst. Prints the help or the version if that was requested, else the error; as JSON
-/// if --json is among the words. Returns the exit code.
-[[nodiscard]] int SayParseError(const CLI::App& app, const CLI::ParseError& error,
-                                const std::vector<std::string>& typed, const Streams& streams);
+/// Prints the help or the version if that was requested. Otherwise prints the error, as JSON if --json is among
+/// the words. `words` is `typed` in the order that the parser got. Returns the exit code.
+[[nodiscard]] int ReportParseError(const CLI::App& app, const CLI::ParseError& error,
+                                   const std::vector<std::string>& typed,
+                                   const std::vector<std::string>& words, const Streams& streams);
 
-/// The error for `word`, which is none of the verbs of `parent`, with the verb that may be meant.
+/// Returns the subcommand with this name or alias, or null.
+[[nodiscard]] const CLI::App* FindCommand(const CLI::App& parent, const std::string& word);
+
+/// Returns the error for a word that is no subcommand of `parent`, with the subcommand that may be meant.
 [[nodiscard]] std::string NoSuchVerb(const VerbDoc& parent, const std::string& word);
 
 }  // namespace cairn::cli

@@ -20,6 +20,25 @@ void NameFoundFile(const Context& context, const client::Client& client) {
   }
 }
 
+/// Runs a command with the console's client. `node` is asked first for this command only.
+int RunInConsole(const Context& context, const std::string& name, NodeId node,
+                 const std::function<int(const Invocation&)>& run) {
+  const GlobalOptions& global = *context.global;
+  const Invocation verb{context.streams.console, context.streams, global.json};
+  if (!global.config.empty() || !global.key.empty() || global.timeout) {
+    return Reject(verb, name,
+                  Status::Usage("pass --config, --key and --timeout when you start the console"));
+  }
+  if (const Status known = node == 0 ? Status::Ok() : verb.client->FindNode(node); !known.ok()) {
+    return Reject(verb, name, known);
+  }
+  const NodeId preferred = verb.client->preferred();
+  verb.client->Prefer(node == 0 ? preferred : node);
+  const int code = run(verb);
+  verb.client->Prefer(preferred);
+  return code;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<client::Client>> OpenClient(const Context& context, NodeId node) {
@@ -54,6 +73,11 @@ CLI::App* AddVerb(CLI::App* app, const std::shared_ptr<Context>& context, const 
   verb->callback([verb, context, name, words, run] {
     if (!verb->get_subcommands().empty()) {
       return;  // that one was meant
+    }
+    if (context->streams.console != nullptr) {
+      *context->exit_code = RunInConsole(*context, name, words->node,
+                                         [&](const Invocation& it) { return run(it, *words); });
+      return;
     }
     const Result<std::unique_ptr<client::Client>> client = OpenClient(*context, words->node);
     if (!client.ok()) {
@@ -95,6 +119,15 @@ CLI::Validator NotNegative() {
         return word.starts_with('-') ? std::string("the number can't be negative") : std::string();
       },
       "");
+}
+
+CLI::Validator LeaseSeconds() {
+  const auto check = [](const std::string& word) {
+    return terminal::ParseNumber(word, api::kMaxLeaseSeconds).value_or(0) < api::kMinLeaseSeconds
+               ? "a lease lasts whole seconds, from 1s to 365d"
+               : "";
+  };
+  return {check, ""};
 }
 
 CLI::Option* AddAfter(CLI::App* verb, TrustWords* words) {

@@ -81,6 +81,8 @@ CLI::Option* AddNodes(CLI::App* verb, const char* name, std::vector<NodeId>* nod
                       const char* what);
 /// CLI11 reads -1 as the greatest number.
 [[nodiscard]] CLI::Validator NotNegative();
+/// Checks the TIME of a lease.
+[[nodiscard]] CLI::Validator LeaseSeconds();
 /// Adds an option that sets `words->at`.
 CLI::Option* AddAt(CLI::App* verb, const std::shared_ptr<Words>& words, const char* name,
                    const char* what);

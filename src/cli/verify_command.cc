@@ -1,5 +1,6 @@
 #include "cli/verify_command.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <memory>
@@ -19,23 +20,36 @@
 namespace cairn::cli {
 namespace {
 
-struct VerifyWords {
-  std::vector<std::string> paths;
-  TrustWords trust;
+struct VerifyWords : ProveWords {
   bool cluster = false;
   bool full = false;
+  bool is_unsigned = false;
+  std::vector<CLI::Option*> proof_options;
+
+  /// Returns the name of a given option that applies only to proofs, or an empty string.
+  [[nodiscard]] std::string ProofOption() const {
+    const auto given = std::ranges::find_if(proof_options, [this](const CLI::Option* option) {
+      return option->count() > 0 && !(cluster && option->get_name() == "--key");
+    });
+    return given == proof_options.end() ? "" : (*given)->get_name();
+  }
 };
+
+/// An option that would be ignored must not look like a check that has passed.
+Status CheckOptionsApply(const VerifyWords& words, FileKind kind) {
+  if (const std::string name = words.ProofOption(); !name.empty() && kind != FileKind::kProof) {
+    return Status::Usage(name + " applies only to a receipt, a head or another proof");
+  }
+  return words.is_unsigned && kind != FileKind::kBackup
+             ? Status::Usage("--unsigned applies only to a backup")
+             : Status::Ok();
+}
 
 int VerifyFiles(VerifyWords words, const Context& context) {
   const GlobalOptions& global = *context.global;
   const auto refuse = [&](const Status& status) {
     return Refuse(context.streams, global.json, "verify", status);
   };
-  if (!global.key.empty()) {
-    return refuse(
-        Status::Usage("verifying a file needs no --key; `cairn prove verify FILE --key KEY` checks "
-                      "that a proof is about that key"));
-  }
   if (const char* const variable = std::getenv("CAIRN_CLUSTER_KEY");
       variable != nullptr && words.trust.cluster_key.empty()) {
     words.trust.cluster_key = variable;
@@ -47,26 +61,32 @@ int VerifyFiles(VerifyWords words, const Context& context) {
     }
     words.trust.cluster_key = file->cluster_key;
   }
-  const std::string& first = words.paths.front();
+  const std::string& first = words.files.front();
   const Result<FileKind> found = KindOfFile(first);
   if (!found.ok()) {
     return refuse(found.status());
   }
-  const FileKind kind = found.value();
-  if (kind == FileKind::kProof) {
-    return VerifyProofFiles(words.paths, words.trust, global.json, context.streams);
+  FileKind kind = found.value();
+  // A pipe can be read only once, so the options decide its kind. A backup may begin with an archive directory.
+  if (std::error_code error;
+      kind == FileKind::kUnknown && !std::filesystem::is_regular_file(first, error)) {
+    kind = words.ProofOption().empty() ? FileKind::kBackup : FileKind::kProof;
   }
-  std::error_code error;
-  // Only a backup can come from a pipe, or begin with an archive directory.
-  if (kind == FileKind::kBackup ||
-      (kind == FileKind::kUnknown && !std::filesystem::is_regular_file(first, error))) {
-    return VerifyBackupFiles(context, words.paths, words.trust);
+  if (kind != FileKind::kProof && kind != FileKind::kBackup) {
+    return refuse(
+        kind == FileKind::kUnknown
+            ? Status::Integrity(first + " does not begin like a receipt, a head or a backup: it is "
+                                        "damaged, compressed, or another kind of file")
+            : Status::Usage("name proof files, the files of one backup, or one data directory"));
   }
-  return refuse(
-      kind == FileKind::kUnknown
-          ? Status::Integrity(first + " does not begin like a receipt, a head or a backup: it is "
-                                      "damaged, compressed, or another kind of file")
-          : Status::Usage("name proof files, the files of one backup, or one data directory"));
+  if (const Status status = CheckOptionsApply(words, kind); !status.ok()) {
+    return refuse(status);
+  }
+  words.command = "verify";
+  words.json = global.json;
+  return kind == FileKind::kProof
+             ? VerifyProofs(static_cast<const ProveWords&>(words), context.streams)
+             : RunVerifyBackup(context, "verify", {words.files, words.trust, words.is_unsigned});
 }
 
 int RunVerify(const VerifyWords& words, const Context& context) {
@@ -74,7 +94,7 @@ int RunVerify(const VerifyWords& words, const Context& context) {
   const auto refuse = [&](const std::string& message) {
     return Refuse(context.streams, global.json, "verify", Status::Usage(message));
   };
-  const std::string first = words.paths.empty() ? "" : words.paths.front();
+  const std::string first = words.files.empty() ? "" : words.files.front();
   if (words.cluster != first.empty() || (words.full && !words.cluster)) {
     return refuse(
         "write `cairn verify FILE` for a receipt, a head or a backup, `cairn verify DIR` for the "
@@ -91,7 +111,8 @@ int RunVerify(const VerifyWords& words, const Context& context) {
   }
   const bool holds_backups =
       std::filesystem::is_directory(file) && KindOfFile(first).value() == FileKind::kBackup;
-  if (words.paths.size() > 1 || first == "-" || holds_backups ||
+  if (words.files.size() > 1 || first == "-" || holds_backups ||
+      (is_missing && (words.is_unsigned || !words.ProofOption().empty())) ||
       (std::filesystem::exists(file) && !std::filesystem::is_directory(file))) {
     return VerifyFiles(words, context);
   }
@@ -99,8 +120,13 @@ int RunVerify(const VerifyWords& words, const Context& context) {
     return refuse(
         "--cluster-key and --accept-recovery apply only to a receipt, a head or a backup");
   }
+  if (const Status status = CheckOptionsApply(words, FileKind::kDataDirectory); !status.ok()) {
+    return refuse(status.message());
+  }
   if (words.cluster) {
-    return RunVerifyCluster(global, words.full, context.streams);
+    GlobalOptions with_key = global;
+    with_key.key = words.key.value_or("");
+    return RunVerifyCluster(with_key, words.full, context.streams);
   }
   const int code = offline::RunVerify({first, global.json});
   return code == 0 ? Written(context.streams, Code::kOk) : code;
@@ -113,7 +139,7 @@ void AddVerify(CLI::App* app, GlobalOptions* global, int* exit_code, const Strea
   CLI::App* verify = app->add_subcommand(
       "verify", "Verify a receipt, a head, a backup, a data directory or the running cluster");
   verify
-      ->add_option("PATH", words->paths,
+      ->add_option("PATH", words->files,
                    "proof files, the files or the directory of a backup, or the data directory of "
                    "a stopped node")
       ->type_name("FILE");
@@ -123,7 +149,15 @@ void AddVerify(CLI::App* app, GlobalOptions* global, int* exit_code, const Strea
                    "with --cluster: verify the chain of every node, not just of one");
   AddTrust(verify, &words->trust);
   verify->get_option("--cluster-key")->envname("");  // Only VerifyFiles reads the variable.
+  AddUnsigned(verify, &words->is_unsigned);
   AddGlobalOptions(verify, global);
+  verify->remove_option(verify->get_option("--key"));
+  words->proof_options = AddProofOptions(verify, words.get());
+  CLI::Option* const key = verify->get_option("--key");
+  key->description(key->get_description() + "; with --cluster: this client's key file");
+  verify->footer(
+      "The exit code is 6 if a file is damaged or forged, or fails a demand. The options from "
+      "--after to --accept-gap apply only to proofs, and --unsigned applies only to backups.");
   verify->callback([=] { *exit_code = RunVerify(*words, {global, exit_code, streams}); });
 }
 

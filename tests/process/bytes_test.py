@@ -125,6 +125,21 @@ class Bytes(SharedClusterTest):
         self.assertEqual(shell.ask("get tight")["value"], "loose")
         self.assertEqual(shell.close(), 2, "of the last line that failed")
 
+    def test_the_console_takes_the_options_of_the_commands(self):
+        shell = Shell(self.cluster, 1)
+        for line in ("put opt/a 1 --ttl 10m", "put opt/b 1 --if-absent", "cas opt/b 1 -x"):
+            self.assertTrue(shell.ask(line)["ok"], line)
+        self.assertEqual(shell.ask("put opt/b 2 --if-absent")["error"], "condition_failed")
+        for line, field, values in (("scan opt/", "entries", ["1", "-x"]),
+                                    ("scan opt/none", "entries", []),
+                                    ("get opt/ --prefix --limit 1", "entries", ["1"]),
+                                    ("Operation(history, opt/b)", "versions", ["-x", "1"])):
+            self.assertEqual([each["value"] for each in shell.ask(line)[field]], values, line)
+        self.assertEqual([each["slot"] for each in shell.ask("chain --to 1")["blocks"]][-1], 1)
+        self.assertIn("--if-absent", shell.ask("help put")["message"])
+        self.assertIn("no input", shell.ask("put opt/c - --ttl 5")["message"])
+        self.assertEqual(shell.close(), 1)
+
     def test_every_line_of_a_console_on_a_pipe_gets_one_object(self):
         lines = ["put a 1", "", "nonsense", "get a", "get none", "del none", "status", "help", "e"]
         done = self.cluster.cairn("client", "2", "--json", stdin="\n".join(lines).encode())

@@ -9,9 +9,10 @@ from harness.cluster import PATIENCE, clean_environment, run_cairn
 
 
 class _InTheFolder(ProcessTest):
-    def cairn(self, *words, code=0):
+    def cairn(self, *words, code=0, stdin=b""):
         environment = clean_environment(CAIRN_CONFIG=self.cluster.config)
-        done = run_cairn(*map(str, words), environment=environment, cwd=self.cluster.directory)
+        done = run_cairn(*map(str, words), environment=environment, cwd=self.cluster.directory,
+                         stdin=stdin)
         self.assertEqual(done.code, code, done)
         return done
 
@@ -46,11 +47,30 @@ class KindsOfFiles(_InTheFolder):
             self.cairn("verify", "cut", *self.trust, code=6)
             (self.folder / "changed").write_bytes(b"X" + whole[1:])
             self.assertIn("damaged", self.cairn("verify", "changed", *self.trust, code=6).err)
-        # An option that would be ignored must not look like a check that has passed.
-        for words in (("a.receipt", "--key", "other"), ("--cluster",), (self.cluster[1].data,)):
+        for words in (("--cluster",), (self.cluster[1].data,)):
             self.cairn("verify", *words, *self.trust, code=2)
         self.assertIn("there is no file", self.cairn("verify", "nothing", *self.trust, code=2).err)
         self.assertIn("--cluster-key", self.cairn("verify", "a.receipt", code=2).err)
+
+    def test_verify_takes_the_options_for_proofs_and_backups_and_ignores_none(self):
+        self.cairn("head", "-o", "a.head")
+        self.cairn("history", "color", "--proof", "audit", "--after", "a.head")
+        for words, code in ((("a.receipt", "--key", "color", "--max-age", "1h"), 0),
+                            (("a.receipt", "--key", "other"), 6),
+                            (("a.receipt", "--slot", "99"), 6),
+                            (("audit", "--after", "a.head", "--append-only"), 0)):
+            done = self.cairn("verify", *words, "--json", *self.trust, code=code)
+            self.assertEqual(
+                done.text,
+                self.cairn("prove", "verify", *words, "--json", *self.trust, code=code).text)
+        receipt = (self.folder / "a.receipt").read_bytes()
+        self.cairn("verify", "/dev/stdin", "--key", "color", *self.trust, stdin=receipt)
+        self.cairn("verify", "a.backup", "--unsigned")
+        # An option that would be ignored must not look like a check that has passed.
+        for words in (("a.backup", "--key", "color"), ("a.backup", "--after", "a.head"),
+                      ("a.receipt", "--unsigned"), ("--cluster", "--newest"),
+                      (self.cluster[1].data, "--key", "color"), ("--cluster", "--unsigned")):
+            self.assertIn(f"{words[1]} applies only to", self.cairn("verify", *words, code=2).err)
 
     def test_a_command_that_is_taken_as_a_path_gets_a_warning(self):
         for words in (("backup", "list"), ("backup", "verfy"), ("init", "status")):

@@ -406,7 +406,7 @@ class CrashtestMistakes(CrashtestCase):
                 ("--check false -- cairn put k v", "--check fails even without"),
                 ("-- cairn crashtest --end", "marks out of order"),
                 ("-- sh -c 'cairn crashtest --begin; cairn crashtest --begin'", "out of order"),
-                ("--begin -- true", "can't be used together"),
+                ("--begin -- true", "excludes"),
                 ("--junit missing/out.xml -- true", "missing/out.xml"),
                 (f"--etcd-port {port} -- true", f"port {port} is in use"),
                 (f"--etcd-port {port} --jobs 2 -- true", "can't share a port"),

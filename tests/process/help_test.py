@@ -12,9 +12,8 @@ from harness.cluster import PATIENCE, clean_environment, run_cairn
 
 PARSER_WORDS = re.compile(
     r"\b(TEXT|U?INT|FLOAT|BOOLEAN|ENUM|REQUIRED|POSITIVE|NONNEGATIVE|SUBCOMMAND|[Ss]ubcommands?"
-    r"|Positionals)\b|\b([A-Z]+) \2\b|Env:|Excludes:|Needs:| in \[|not in (range|\{)"
-    r"|Could not convert|is required|not expected|At (Most|least)|\d required|Run with --help"
-    r"|information and exit")
+    r"|Positionals)\b|\b([A-Z]+) \2\b|Env:|Excludes:|Needs:| in \[|At (Most|least)|\d required"
+    r"|is required|not expected|Run with --help|information and exit")
 # The parser complains of this last, so a command line that has it is checked but not run.
 STOP = "--zzzzzzzz"
 
@@ -68,7 +67,7 @@ class Help(ProcessTest):
                 said = done.json["message"] if "--json" in words else done.err.splitlines()[0]
                 self.assertEqual(said.split(": ", 1)[-1], f'unknown option "{STOP}"', example)
 
-    def test_the_words_of_the_parser_never_show(self):
+    def test_neither_help_nor_errors_show_the_parsers_type_names(self):
         tried = set()
         for verb, text in helps().items():
             self.assertNotRegex(text, PARSER_WORDS)

@@ -150,7 +150,7 @@ class Restore(_RestoreCase):
             self.assertEqual(refused.code, 6, refused)
             self.assertIn(restored, refused.err)
             self.assertIn(" ".join(accept), refused.err)
-        self.assertIn(f"add {' '.join(accept)} to `cairn backup` and `cairn backup verify`",
+        self.assertIn(f"add {' '.join(accept)} to `cairn backup` and `cairn verify`",
                       refused.err)
         self.assertIn("without --after", refused.err)
         taken = run_cairn("head", *accept, environment=user)
@@ -351,7 +351,7 @@ class RestoreInput(_RestoreCase):
         words = ("restore", self.backup, "--out", self.out)
         for option in ("--at", "--at-revision"):
             self.assert_nothing_is_made(cluster.cairn(*words, option, "0"), 2,
-                                        "must be a number from 1 up")
+                                        f"{option}: ")
             self.assert_nothing_is_made(cluster.cairn(*words, option, "99"), 2, "before that point")
         self.assert_nothing_is_made(cluster.cairn(*words[:3], ""), 2, "the value is empty")
         self.assert_nothing_is_made(cluster.cairn(*words, "--at-time", "2100-01-01T00:00:00Z"), 2,

@@ -12,6 +12,9 @@ namespace {
 int RunLead(const Invocation& verb, NodeId node) {
   const char* const name = "member lead";
   const OrderOutcome outcome = OrderLead(verb.client, node);
+  if (verb.streams.console != nullptr) {
+    return FinishOrder(verb, name, outcome);
+  }
   if (!outcome.result.ok()) {
     return Reject(verb, name, Status(outcome.result.code, outcome.result.message));
   }
@@ -27,7 +30,9 @@ int RunMemberChange(const Invocation& verb, const MemberVerb& change, const Memb
     *verb.streams.err << "cairn " << name << ": " << sentence << "\n" << std::flush;
   };
   // The signal ends the wait with a sentence on what goes on.
-  CatchEnd();
+  if (verb.streams.console == nullptr) {
+    CatchEnd();
+  }
   return FinishOrder(verb, name, OrderMemberChange(verb.client, change, words, say, [] {
                        return TakeEnd() == 0;
                      }));

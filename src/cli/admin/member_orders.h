@@ -1,5 +1,5 @@
 #pragma once
-// The work of `cairn member`, for the command line and the client's console alike.
+// The work of `cairn member`.
 
 #include <array>
 #include <cstdint>

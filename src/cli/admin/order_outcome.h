@@ -1,5 +1,5 @@
 #pragma once
-// The outcome of an admin's verb, which the command line and the client's console print in their own ways.
+// The outcome of an admin's command, as text and as JSON.
 
 #include <string>
 

@@ -19,6 +19,7 @@ constexpr const char* kPruneInterrupted =
 
 struct RetentionWords {
   std::optional<std::string> policy = std::nullopt;
+  std::optional<std::string> cluster_name = std::nullopt;
   bool drop_hashes = false;
   bool yes = false;
   bool no_wait = false;
@@ -26,6 +27,11 @@ struct RetentionWords {
 
 /// The first line of the input; empty if it can't be read.
 std::string AskForClusterName(const Invocation& verb, const std::string& blocks) {
+  if (verb.streams.console != nullptr) {
+    *verb.streams.err << "this deletes all blocks " << blocks
+                      << "; add the cluster's name to confirm\n";
+    return "";
+  }
   *verb.streams.err << "This deletes all blocks of cluster "
                     << text::Quote(verb.client->cluster().name) << " " << blocks
                     << ": old revisions, and the record of who wrote what. The current keys are "
@@ -40,17 +46,26 @@ std::string AskForClusterName(const Invocation& verb, const std::string& blocks)
 }
 
 int AskAndRetain(const Invocation& verb, const RetentionWords& words) {
-  const AskForName ask = words.yes ? AskForName() : std::bind_front(AskForClusterName, verb);
+  if (words.cluster_name && words.cluster_name != verb.client->cluster().name) {
+    return Reject(
+        verb, "retain",
+        Status::Usage("only the cluster's name may follow the policy; nothing was changed"));
+  }
+  const AskForName ask =
+      words.yes || words.cluster_name ? AskForName() : std::bind_front(AskForClusterName, verb);
   const auto note = [&verb](const std::string& text) { *verb.streams.err << text << "\n"; };
   return FinishOrder(verb, "retain",
                      OrderRetain(verb.client, words.policy, words.drop_hashes, ask, note));
 }
 
 int AskAndPrune(const Invocation& verb, const RetentionWords& words) {
-  const std::string name =
-      words.yes ? verb.client->cluster().name : AskForClusterName(verb, "up to now");
+  const std::string name = words.cluster_name ? *words.cluster_name
+                           : words.yes        ? verb.client->cluster().name
+                                              : AskForClusterName(verb, "up to now");
   const auto progress = [&verb](const std::string& step) {
-    SayAtEnd(kPruneInterrupted);  // The first step comes right before the order is sent.
+    if (verb.streams.console == nullptr) {
+      SayAtEnd(kPruneInterrupted);  // The first step comes right before the order is sent.
+    }
     *verb.streams.err << "cairn prune: " << step << "\n" << std::flush;
   };
   return FinishOrder(verb, "prune", OrderPrune(verb.client, name, !words.no_wait, progress));
@@ -87,6 +102,11 @@ void AddRetentionCommands(CLI::App* app, const std::shared_ptr<Context>& context
   prune->add_flag("--yes", words->yes, "do not ask for the name of the cluster");
   prune->add_flag("--no-wait", words->no_wait,
                   "return once the cluster has agreed, before the nodes have deleted their blocks");
+  for (CLI::App* command : {retain, prune}) {
+    command->add_option_function<std::string>(
+        "CLUSTER_NAME", [words](const std::string& name) { words->cluster_name = name; },
+        "the cluster's name, to confirm without a prompt");
+  }
 }
 
 }  // namespace cairn::cli

@@ -1,5 +1,5 @@
 #pragma once
-// The work of `retain` and `prune`, for the command line and the client's console alike.
+// The work of `retain` and `prune`.
 
 #include <functional>
 #include <optional>

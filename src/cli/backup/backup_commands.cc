@@ -13,12 +13,6 @@
 namespace cairn::cli {
 namespace {
 
-struct VerifyBackupWords {
-  std::vector<std::string> files = {};
-  TrustWords trust = {};
-  bool is_unsigned = false;
-};
-
 void PrintBackupVerdict(const Context& context, const offline::BackupVerdict& verdict,
                         const std::vector<std::string>& files, bool key_given) {
   const backup::Summary& series = verdict.series;
@@ -65,18 +59,6 @@ void PrintBackupVerdict(const Context& context, const offline::BackupVerdict& ve
   out << "\n";
 }
 
-int RunVerifyBackup(const Context& context, const VerifyBackupWords& words) {
-  const Result<chain::Trusted> trusted = TrustForBackup(words.trust, context.global->config);
-  const Result<offline::BackupVerdict> verdict =
-      trusted.ok() ? offline::VerifyBackup(words.files, trusted.value(), words.is_unsigned)
-                   : trusted.status();
-  if (!verdict.ok()) {
-    return Refuse(context.streams, context.global->json, "backup verify", verdict.status());
-  }
-  PrintBackupVerdict(context, verdict.value(), words.files, !trusted->cluster_key.empty());
-  return Written(context.streams, Code::kOk);
-}
-
 int RunBackup(const Invocation& verb, const Words& words) {
   if (words.file.empty()) {
     return Reject(
@@ -90,9 +72,16 @@ int RunBackup(const Invocation& verb, const Words& words) {
 
 }  // namespace
 
-int VerifyBackupFiles(const Context& context, const std::vector<std::string>& files,
-                      const TrustWords& trust) {
-  return RunVerifyBackup(context, {.files = files, .trust = trust});
+int RunVerifyBackup(const Context& context, const char* command, const VerifyBackupWords& words) {
+  const Result<chain::Trusted> trusted = TrustForBackup(words.trust, context.global->config);
+  const Result<offline::BackupVerdict> verdict =
+      trusted.ok() ? offline::VerifyBackup(words.files, trusted.value(), words.is_unsigned)
+                   : trusted.status();
+  if (!verdict.ok()) {
+    return Refuse(context.streams, context.global->json, command, verdict.status());
+  }
+  PrintBackupVerdict(context, verdict.value(), words.files, !trusted->cluster_key.empty());
+  return Written(context.streams, Code::kOk);
 }
 
 void AddUnsigned(CLI::App* verb, bool* is_unsigned) {
@@ -114,7 +103,8 @@ void AddBackupCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
   AddTrust(backup, &words->trust);
 
   auto given = std::make_shared<VerifyBackupWords>();
-  CLI::App* verify = backup->add_subcommand("verify", "Check backup files, without a cluster");
+  CLI::App* verify =
+      backup->add_subcommand("verify", "The same as `cairn verify`, for backup files only");
   verify->add_option("FILE", given->files, kSeriesHelp)->required()->type_name("");
   AddTrust(verify, &given->trust);
   AddUnsigned(verify, &given->is_unsigned);
@@ -127,7 +117,7 @@ void AddBackupCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
     for (const std::string& recovery : words->trust.recoveries) {
       given->trust.recoveries.push_back(recovery);
     }
-    *context->exit_code = RunVerifyBackup(*context, *given);
+    *context->exit_code = RunVerifyBackup(*context, "backup verify", *given);
   });
 
   auto exported = std::make_shared<Words>();

@@ -14,9 +14,14 @@ inline constexpr char kSeriesHelp[] =
     "a full backup, then incremental ones and archives in their order; - reads standard input";
 void AddUnsigned(CLI::App* verb, bool* is_unsigned);
 
-/// Runs `cairn backup verify`, and returns its exit code.
-[[nodiscard]] int VerifyBackupFiles(const Context& context, const std::vector<std::string>& files,
-                                    const TrustWords& trust);
+struct VerifyBackupWords {
+  std::vector<std::string> files = {};
+  TrustWords trust = {};
+  bool is_unsigned = false;
+};
+/// Prints the verdict on a series of backup files, and returns the exit code. Errors name `command`.
+[[nodiscard]] int RunVerifyBackup(const Context& context, const char* command,
+                                  const VerifyBackupWords& words);
 
 void AddBackupCommands(CLI::App* app, const std::shared_ptr<Context>& context);
 

@@ -119,7 +119,7 @@ Result<MadeBackup> PlanBackup(const Invocation& verb, const BackupOrder& order,
   }
   chain::Trusted trusted = order.trusted;
   trusted.advice =
-      " to `cairn backup` and `cairn backup verify`, in cron jobs too, and make the next "
+      " to `cairn backup` and `cairn verify`, in cron jobs too, and make the next "
       "backup without --after";
   client::ProofClient proofs(client, std::move(trusted));
   Result<client::HeadMemory::Met> head = MeetCluster(verb, &proofs, progress);

@@ -156,7 +156,7 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
           ->check(NotEmpty("write the id that `cairn lease grant` printed"))
           ->type_name("ID");
   put->add_option("--ttl", put_words->ttl, "delete KEY after this time, such as 90s or 10m")
-      ->check(CLI::Range(api::kMinLeaseSeconds, api::kMaxLeaseSeconds))
+      ->check(LeaseSeconds())
       ->excludes(lease)
       ->type_name("TIME");
   put->add_option("--receipt", put_words->receipt,
@@ -169,7 +169,7 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
   AddTrust(put, &put_words->trust);
   AddAfter(put, &put_words->trust)->needs("--receipt");
   AddNode(put, "--node", &put_words->node, "ask this node first");
-  put->footer(kDashes);
+  put->alias("set")->footer(kDashes);
 
   auto del_words = std::make_shared<Words>();
   CLI::App* del = AddVerb(app, context, "del", "Delete KEY, or a range of keys", del_words, Del);
@@ -179,7 +179,7 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
                 "allow an empty KEY: del \"\" --prefix --all deletes every key");
   AddConditions(del, del_words);
   AddNode(del, "--node", &del_words->node, "ask this node first");
-  del->footer(kDashes);
+  del->alias("delete")->footer(kDashes);
 }
 
 void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {

@@ -178,8 +178,9 @@ int RunHistory(const Invocation& verb, const std::string& key, std::uint64_t lim
         *verb.streams.out << (verb.json ? text::Dump(ChangeJson(version, author)) + "\n"
                                         : VersionText(version, author));
       });
-  return result.ok() ? Written(verb.streams, Code::kOk)
-                     : Finish(verb, {"history", key, {}}, result, "");
+  return result.ok() && verb.streams.console == nullptr
+             ? Written(verb.streams, Code::kOk)
+             : Finish(verb, {"history", key, {}}, result, "");
 }
 
 int RunCompact(const Invocation& verb, Revision first) {

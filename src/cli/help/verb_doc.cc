@@ -19,16 +19,17 @@ bool IsCommonOption(const OptionDoc& option) {
   return IsAmong(option.names.back(), {"--config", "--key", "--timeout", "--json"});
 }
 
-/// Reads the parser's name of a type, which is followed by the names of the checks, with colons:
-/// "N:UINT in [1 - 9]", "TEXT:{text,json}". Keeps the choices, and what the verb's author wrote.
+/// CLI11 appends the descriptions of an option's checks to the name of its type, with colons, as in
+/// "FORMAT:{text,json}". Keeps a set of choices, and the single words that the command's author wrote.
 void ReadTypeName(const std::string& type, OptionDoc* doc) {
+  using CLI::detail::type_name;
   for (const std::string& part : CLI::detail::split(type, ':')) {
     if (part.starts_with('{')) {
       doc->choices = CLI::detail::split(part.substr(1, part.size() - 2), ',');
-    } else if (IsAmong(part, {"UINT", "INT", "FLOAT"})) {
+    } else if (IsAmong(part, {type_name<unsigned>(), type_name<int>(), type_name<double>()})) {
       doc->value = "N";
-    } else if (!IsAmong(part, {"", "TEXT", "POSITIVE", "NONNEGATIVE"}) &&
-               part.find(" in [") == std::string::npos) {
+    } else if (!IsAmong(part, {"", type_name<std::string>()}) &&
+               part.find(' ') == std::string::npos) {
       doc->value += (doc->value.empty() ? "" : ":") + part;
     }
   }
@@ -85,11 +86,7 @@ VerbDoc DescribeVerb(const CLI::App& app, const std::string& command) {
   }
   std::stable_partition(verb.options.begin(), verb.options.end(),
                         [](const OptionDoc& each) { return !IsCommonOption(each); });
-  for (const VerbSynonym& synonym : VerbSynonyms()) {
-    if (synonym.runs && synonym.verb == verb.Path()) {
-      verb.aliases.emplace_back(synonym.word);
-    }
-  }
+  verb.aliases = app.get_aliases();
   for (const CLI::App* inner : app.get_subcommands([](const CLI::App*) { return true; })) {
     verb.verbs.push_back(DescribeVerb(*inner, command + " " + inner->get_name()));
   }

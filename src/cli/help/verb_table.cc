@@ -108,6 +108,7 @@ constexpr std::string_view kVerbExamples[] = {
     "cairn inspect data/node1",
     "cairn inspect data/node1 --from 3 --to 7 --json",
     "cairn verify color.proof",
+    "cairn verify color.proof --key color --max-age 1d",
     "cairn verify full.backup monday.backup",
     "cairn verify --cluster",
     "cairn verify data/node1",
@@ -154,8 +155,6 @@ constexpr std::string_view kVerbExamples[] = {
 };
 
 constexpr VerbSynonym kVerbSynonyms[] = {
-    {"delete", "del", true},
-    {"set", "put", true},
     {"rm", "del"},
     {"remove", "del"},
     {"unset", "del"},

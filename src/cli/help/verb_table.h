@@ -19,8 +19,8 @@ struct VerbGroup {
 struct VerbSynonym {
   std::string_view word;
   std::string_view verb;  ///< "del", "member remove"
-  bool runs = false;      ///< The word is an alias. Otherwise the error suggests the verb.
 };
+/// Returns words of other tools, for which the error suggests a command.
 [[nodiscard]] std::span<const VerbSynonym> VerbSynonyms();
 
 struct CommonCommand {

@@ -115,7 +115,7 @@ CLI::App* Add(CLI::App* app, const std::shared_ptr<Context>& context, const std:
 
 void AddTtl(CLI::App* verb, std::uint32_t* seconds) {
   verb->add_option("--ttl", *seconds, "how long a dead holder keeps it (default: 10s)")
-      ->check(CLI::Range(api::kMinLeaseSeconds, api::kMaxLeaseSeconds))
+      ->check(LeaseSeconds())
       ->type_name("TIME");
 }
 
@@ -179,7 +179,7 @@ void AddLeaseCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
       ->add_option("TIME", grant->seconds,
                    "how long it lives without a keep-alive: seconds, or a duration such as 10m")
       ->required()
-      ->check(CLI::Range(api::kMinLeaseSeconds, api::kMaxLeaseSeconds))
+      ->check(LeaseSeconds())
       ->type_name("");
   const auto add = [&](const char* name, const char* what, const Run& run) {
     auto words = std::make_shared<LeaseWords>();

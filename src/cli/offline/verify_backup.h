@@ -1,5 +1,5 @@
 #pragma once
-// `cairn backup verify`: reads a series of backup files with all checks, and replays its blocks.
+// For `cairn verify`: reads a series of backup files with all checks, and replays its blocks.
 
 #include <string>
 #include <vector>

@@ -180,7 +180,7 @@ Answer BodyForWitness(const HeadWords& words) {
   return {Status::Ok(), body.substr(0, body.size() - 1), {{"request", body}}};
 }
 
-/// Whether `cairn prove verify` would take these bytes, from those who trust the keys in them.
+/// Whether `cairn verify` would take these bytes, from those who trust the keys in them.
 Status CheckFile(const std::string& bytes) {
   const Result<chain::Proof> proof = chain::ParseProof(bytes);
   return proof.ok() ? chain::CheckProof(proof.value(), chain::ClaimedBy(proof.value())).status()

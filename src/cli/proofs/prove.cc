@@ -31,7 +31,6 @@
 #include "config/clients.h"
 #include "config/cluster.h"
 #include "core/chain/audit.h"
-#include "core/chain/demands.h"
 #include "core/chain/head.h"
 #include "core/chain/known_head.h"
 #include "core/chain/sha256.h"
@@ -42,24 +41,6 @@ namespace {
 
 /// `--max-age` tolerates a head that is dated this far ahead, or by the maximum age if that is more.
 constexpr std::uint64_t kClockSkewSeconds = 300;
-
-struct ProveWords {
-  std::vector<std::string> files;
-  TrustWords trust;
-  bool json = false;
-  std::string head_file;
-  // What must hold besides.
-  chain::Demands demands;
-  std::optional<std::string> key;
-  std::string value_file;
-  std::optional<Slot> slot;
-  std::optional<std::uint64_t> max_age;  // seconds
-  std::optional<std::string> witness;
-  std::optional<std::string> author;
-  std::vector<std::string> accepted_changes;
-  std::vector<std::string> accepted_gaps;
-  bool is_unverified = false;  // `prove show` trusts the keys that the file itself names.
-};
 
 /// Returns the digest of the value that the proof shows for the wanted key, or nothing for a delete.
 Result<std::optional<Hash>> FindWrite(const ProveWords& words, const chain::Proven& proven) {
@@ -195,9 +176,8 @@ Result<std::string> CompareWithMemory(const ProofFile& file, const chain::Truste
 }
 
 std::string VerdictOn(const ProveWords& words, const chain::ProofGroup& group) {
-  return words.is_unverified
-             ? "is not verified; `cairn prove verify` checks it against your cluster key"
-             : VerdictText(words.demands, group);
+  return words.is_unverified ? "is not verified; `cairn verify` checks it against your cluster key"
+                             : VerdictText(words.demands, group);
 }
 
 /// Returns a file's line of output. A field that does not apply is null.
@@ -285,7 +265,7 @@ std::string NameOfGroup(const chain::ProofGroup& group, const std::vector<NamedP
 }
 
 /// Checks the demands, prints one verdict for each group of files, and returns the first error code.
-Code PrintVerdicts(const Streams& streams, const char* command, const ProveWords& words,
+Code PrintVerdicts(const Streams& streams, const ProveWords& words,
                    const std::vector<NamedProof>& files) {
   std::vector<const chain::Proven*> valid;
   IndexOfProof index;
@@ -313,7 +293,7 @@ Code PrintVerdicts(const Streams& streams, const char* command, const ProveWords
     if (words.json) {
       *streams.out << text::Dump(ProvenJson(path, file, words, group, is_first)) << "\n";
     } else if (is_first && !group.status.ok()) {
-      *streams.err << "cairn prove " << command << ": "
+      *streams.err << "cairn " << words.command << ": "
                    << (file.ok() ? NameOfGroup(group, files, index) : text::Printable(path)) << ": "
                    << text::EscapeInvisible(group.status.message()) << "\n";
     } else if (is_first) {
@@ -331,7 +311,7 @@ Code PrintVerdicts(const Streams& streams, const char* command, const ProveWords
 }
 
 /// Checks single proofs against all that the user trusts.
-struct Judge {
+struct ProofChecker {
   const ProveWords* words;
   chain::Trusted trusted;
   std::optional<chain::Audit> audit = {};
@@ -420,40 +400,8 @@ Status ParseExceptions(ProveWords* words) {
   return Status::Ok();
 }
 
-int Verify(const ProveWords& given, const Streams& streams) {
-  ProveWords words = given;
-  const Status parsed = ParseExceptions(&words);
-  const Result<chain::Trusted> trusted = parsed.ok() ? TrustedOf(words.trust) : parsed;
-  if (!trusted.ok()) {
-    return Refuse(streams, words.json, "prove verify", trusted.status());
-  }
-  Judge judge{&words, trusted.value()};
-  if (trusted->kept != nullptr) {
-    judge.audit.emplace(trusted.value());
-  }
-  if (!words.head_file.empty()) {
-    const Result<chain::Proof> last = ReadLastPart(words.head_file);
-    Result<chain::Proven> head =
-        last.ok() ? chain::CheckProof(last.value(), trusted.value()) : last.status();
-    if (!head.ok()) {
-      return Refuse(
-          streams, words.json, "prove verify",
-          {head.status().code(), "--head " + words.head_file + ": " + head.status().message()});
-    }
-    judge.known = std::move(head).value();
-  }
-  // CompareWithMemory reports a remembered head that can't be read.
-  const auto remembered =
-      client::HeadMemory(client::StateDirectory("heads")).Recall(trusted->cluster_key);
-  if (remembered.ok() && remembered.value()) {
-    judge.remembered = remembered.value()->proven;
-  }
-  return Written(streams, PrintVerdicts(streams, "verify", words, judge.CheckFiles()));
-}
-
 /// Checks the file against the keys in it, so these are what is left for the user to compare.
-int Show(const ProveWords& given, const Streams& streams) {
-  ProveWords words = given;
+int Show(ProveWords words, const Streams& streams) {
   words.is_unverified = true;
   const std::string& path = words.files.front();
   chain::Trusted claimed;
@@ -467,7 +415,7 @@ int Show(const ProveWords& given, const Streams& streams) {
                            : proven.status()});
     claimed.recoveries.merge(own.recoveries);
   });
-  const Code code = PrintVerdicts(streams, "show", words, files);
+  const Code code = PrintVerdicts(streams, words, files);
   if (code == Code::kOk && !words.json) {
     *streams.out << "  it names this cluster key:\n  " << claimed.cluster_key << "\n";
     for (const auto& [slot, hash] : claimed.recoveries) {
@@ -534,33 +482,63 @@ void AddDemands(CLI::App* verb, ProveWords* words) {
 
 }  // namespace
 
-int VerifyProofFiles(const std::vector<std::string>& files, const TrustWords& trust, bool json,
-                     const Streams& streams) {
-  ProveWords words;
-  words.files = files;
-  words.trust = trust;
-  words.json = json;
-  return Verify(words, streams);
+int VerifyProofs(ProveWords words, const Streams& streams) {
+  const Status parsed = ParseExceptions(&words);
+  const Result<chain::Trusted> trusted = parsed.ok() ? TrustedOf(words.trust) : parsed;
+  if (!trusted.ok()) {
+    return Refuse(streams, words.json, words.command, trusted.status());
+  }
+  ProofChecker checker{&words, trusted.value()};
+  if (trusted->kept != nullptr) {
+    checker.audit.emplace(trusted.value());
+  }
+  if (!words.head_file.empty()) {
+    const Result<chain::Proof> last = ReadLastPart(words.head_file);
+    Result<chain::Proven> head =
+        last.ok() ? chain::CheckProof(last.value(), trusted.value()) : last.status();
+    if (!head.ok()) {
+      return Refuse(
+          streams, words.json, words.command,
+          {head.status().code(), "--head " + words.head_file + ": " + head.status().message()});
+    }
+    checker.known = std::move(head).value();
+  }
+  // CompareWithMemory reports a remembered head that can't be read.
+  const auto remembered =
+      client::HeadMemory(client::StateDirectory("heads")).Recall(trusted->cluster_key);
+  if (remembered.ok() && remembered.value()) {
+    checker.remembered = remembered.value()->proven;
+  }
+  return Written(streams, PrintVerdicts(streams, words, checker.CheckFiles()));
+}
+
+std::vector<CLI::Option*> AddProofOptions(CLI::App* verb, ProveWords* words) {
+  const auto others = std::ssize(verb->get_options());
+  AddAfter(verb, &words->trust);
+  AddDemands(verb, words);
+  AddExceptions(verb, words);
+  const std::vector<CLI::Option*> all = verb->get_options();
+  return {all.begin() + others, all.end()};
 }
 
 void AddProve(CLI::App* app, int* exit_code, const Streams& streams) {
-  CLI::App* prove = app->add_subcommand("prove", "Verify saved proofs without a cluster");
+  CLI::App* prove = app->add_subcommand("prove", "Show a proof file; `cairn verify` verifies it");
   prove->require_subcommand(1);
   const auto words = std::make_shared<ProveWords>();
-  const auto add = [&](const char* name, const char* what,
-                       int (*run)(const ProveWords&, const Streams&)) {
+  const auto add = [&](const char* name, const char* what, int (*run)(ProveWords, const Streams&)) {
     CLI::App* verb = prove->add_subcommand(name, what);
     verb->add_flag("--json", words->json, "print one JSON object for each file or part");
-    verb->callback([=] { *exit_code = run(*words, streams); });
+    verb->callback([=] {
+      words->command = std::string("prove ") + name;
+      *exit_code = run(*words, streams);
+    });
     return verb;
   };
-  CLI::App* verify = add(
-      "verify", "Check proof files against the cluster's key; exit code 6 if one is wrong", Verify);
+  CLI::App* verify =
+      add("verify", "The same as `cairn verify`, for proof files only", VerifyProofs);
   verify->add_option("FILE", words->files, "the proof files")->required();
   AddTrust(verify, &words->trust);
-  AddAfter(verify, &words->trust);
-  AddDemands(verify, words.get());
-  AddExceptions(verify, words.get());
+  AddProofOptions(verify, words.get());
   add("show", "Print the content of a proof file without verifying it", Show)
       ->add_option("FILE", words->files, "the proof file")
       ->required()

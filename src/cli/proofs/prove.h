@@ -1,20 +1,43 @@
 #pragma once
-// `cairn prove`: checks and shows proof files (core/chain/proof.h) without a cluster.
+// Verifies and shows proof files (core/chain/proof.h) without a cluster, for `cairn verify` and `cairn prove`.
 
 #include <CLI/CLI.hpp>
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "cli/proofs/proof_file.h"
 #include "cli/streams.h"
+#include "core/chain/demands.h"
 
 namespace cairn::cli {
 
+struct ProveWords {
+  std::string command;  ///< The command's name in messages, such as "verify".
+  std::vector<std::string> files;
+  TrustWords trust;
+  bool json = false;
+  std::string head_file;
+  // The demands.
+  chain::Demands demands;
+  std::optional<std::string> key;
+  std::string value_file;
+  std::optional<Slot> slot;
+  std::optional<std::uint64_t> max_age;  ///< In seconds.
+  std::optional<std::string> witness;
+  std::optional<std::string> author;
+  std::vector<std::string> accepted_changes;
+  std::vector<std::string> accepted_gaps;
+  bool is_unverified = false;  ///< `prove show` trusts the keys that the file itself names.
+};
+
+/// Adds the options that apply only to proofs, and returns them.
+std::vector<CLI::Option*> AddProofOptions(CLI::App* verb, ProveWords* words);
+/// Prints a verdict for each proof, and returns the exit code.
+[[nodiscard]] int VerifyProofs(ProveWords words, const Streams& streams);
+
 /// The pointer must stay valid until the parsing ends.
 void AddProve(CLI::App* app, int* exit_code, const Streams& streams);
-
-/// Runs `cairn prove verify` without further demands, and returns its exit code.
-[[nodiscard]] int VerifyProofFiles(const std::vector<std::string>& files, const TrustWords& trust,
-                                   bool json, const Streams& streams);
 
 }  // namespace cairn::cli

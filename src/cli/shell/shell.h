@@ -1,11 +1,9 @@
 #pragma once
-// The client console, `cairn client ID`: each line gets one answer. If a line is invalid, the
-// answer shows the right form, and the shell continues.
+// The client's console, `cairn client ID`. It runs the operations on one key itself, and passes the other
+// lines to the parser of the command line, so that they take the same options as in a shell.
 //
-// With --json every line, even an empty or invalid one or a comment, is answered with exactly one
-// JSON object on one line.
-// Its fields are op key value ok error slot leader, and those of the command (status:
-// quorum, nodes; chain: blocks; others: message).
+// With --json, each line gets exactly one JSON object, even an empty line or a comment. Its fields are those of
+// OperationJson and those of the command.
 
 #include <functional>
 #include <string>
@@ -14,9 +12,8 @@
 #include "base/text/json.h"
 #include "base/text/lines.h"
 #include "cli/render/render.h"
-#include "cli/render/stop_words.h"
+#include "cli/streams.h"
 #include "cli/terminal/command_line.h"
-#include "cli/terminal/line_editor.h"
 #include "client/client.h"
 
 namespace cairn::cli {
@@ -41,50 +38,22 @@ class Shell {
  private:
   /// A request and its result; `text` is for people, `more` for JSON.
   struct Reply {
-    Asked asked;
-    client::OperationResult result;
-    std::string text;
+    Asked asked = {};
+    client::OperationResult result = {};
+    std::string text = {};
     text::Json more = text::Json::object();
+    int exit_code = 0;  ///< Of a line that was passed to the parser.
     bool leave = false;
-    bool is_partial = false;  ///< As in OrderOutcome.
   };
   using Arguments = std::vector<std::string>;
-  struct Command {
-    const char* name;
-    const char* form;
-    const char* what;
-    Reply (Shell::*run)(const Arguments& arguments);
-  };
-  static const std::vector<Command>& Commands();
 
-  Reply Answer(const text::Line& line);
-  Reply Dispatch(const terminal::CommandLine& line);
   static Reply Wrong(const std::string& op, std::string message);
-  static Reply WrongForm(const std::string& op);
-
-  Reply RunOperation(const Arguments& arguments);
-  Reply RunPut(const Arguments& arguments);
-  Reply RunGet(const Arguments& arguments);
-  Reply RunScan(const Arguments& arguments);
-  Reply RunDel(const Arguments& arguments);
-  Reply RunCas(const Arguments& arguments);
-  Reply RunHistory(const Arguments& arguments);
-  Reply RunStatus(const Arguments& arguments);
-  Reply RunChain(const Arguments& arguments);
-  Reply RunMember(const Arguments& arguments);
-  Reply RunRetain(const Arguments& arguments);
-  Reply RunPrune(const Arguments& arguments);
-  Reply RunFault(const Arguments& arguments);
-  Reply RunFailLink(const Arguments& arguments);
-  Reply RunFixLink(const Arguments& arguments);
-  Reply RunFailProcess(const Arguments& arguments);
-  Reply RunReconnect(const Arguments& arguments);
-  Reply RunVerify(const Arguments& arguments);
-  Reply RunHelp(const Arguments& arguments);
-  Reply RunExit(const Arguments& arguments);
-  Reply RunStop(const StopVerb& verb, const Arguments& arguments);
-  static Reply FaultReply(const char* op, const Result<std::string>& done);
-  Reply ChangeLink(const char* op, api::FaultCall::Kind kind, const Arguments& arguments);
+  Reply Answer(const text::Line& line);
+  Reply Dispatch(const std::string& name, const Arguments& arguments);
+  Reply RunOperation(const std::string& name, const Arguments& arguments);
+  Reply RunOnNodes(const std::string& name, const Arguments& arguments);
+  /// Runs `cairn WORDS` with the console's client.
+  Reply RunCommandLine(const std::string& name, Arguments words);
 
   client::Client* client_;
   bool json_;
@@ -94,7 +63,7 @@ class Shell {
   int exit_code_ = 0;
 };
 
-/// Reads lines until the input ends (returns false) or the user leaves (returns true).
-bool RunShell(Shell* shell, terminal::LineEditor* editor);
+/// Adds `cairn client`. The pointers must stay valid until the parsing ends.
+void AddShell(CLI::App* app, GlobalOptions* global, int* exit_code, const Streams& streams);
 
 }  // namespace cairn::cli

@@ -332,7 +332,7 @@ class Client {
   static Reply CheckChanges(const std::vector<std::string>& parts, const std::string& cluster_key,
                             const std::vector<std::string>& recoveries, ProvenChanges* changes);
 
-  /// The options of `cairn prove verify` with the same names.
+  /// The options of `cairn verify` with the same names.
   struct Demands {
     std::optional<std::string> head = {};  ///< The content of any recent proof that you trust.
     bool newest = false;

@@ -12,9 +12,8 @@
 
 #include "cli/commands.h"
 #include "cli/help/help.h"
-#include "cli/time_options.h"
-#include "cli/usage.h"
-#include "cli/word_order.h"
+#include "cli/parser.h"
+#include "cli/shell/shell.h"
 #include "tests/unit/storage/temp_directory.h"
 #include "unit/client/fake_cluster.h"
 
@@ -50,15 +49,9 @@ class CommandFixture : public ::testing::Test {
     const Streams streams{read, &out, &err,
                           [this](const config::Cluster&) { return fake_.MakeEnvironment(); }};
     AddClientCommands(&app, &global, &code, streams);
+    AddShell(&app, &global, &code, streams);
     AddHelp(&app, &code, streams);
-    ReadDurationsAsSeconds(&app);
-    const std::vector<std::string> words = VerbFirst(DescribeProgram(app), typed);
-    std::vector<std::string> last_first(words.rbegin(), words.rend());
-    try {
-      app.parse(last_first);
-    } catch (const CLI::ParseError& error) {
-      code = SayParseError(app, error, typed, streams);
-    }
+    ParseAndRun(&app, typed, streams, &code);
     out_ = out.str();
     err_ = err.str();
     return code;

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "cli/render/render.h"
 #include "unit/cli/command_fixture.h"
 
@@ -92,14 +94,7 @@ TEST_F(UsageTest, EachKindOfMistakeHasItsSentence) {
        "that begins with a dash"},
       {"get k --node", "cairn get: --node needs a value: --node N"},
       {"get k --node 1 --node 2", "cairn get: --node is given more than once"},
-      {"get k --node 10", R"(cairn get: --node must be a number from 1 to 9, not "10")"},
-      {"get k --node 1.5", R"(cairn get: --node must be a whole number from 1 to 9, not "1.5")"},
-      {"export --at 0", R"(cairn export: --at must be a number from 1 up, not "0")"},
-      {"chain --from x", R"(cairn chain: --from must be a whole number, not "x")"},
-      {"get k --raw=maybe", "cairn get: --raw takes no value"},
-      {"get k --stale", "cairn get: --stale works only together with --node"},
-      {"get k --keys-only --count", "cairn get: --keys-only and --count can't be used together"},
-      {"bench --op x", R"(cairn bench: --op must be put, get or mix, not "x")"},
+      {"put k v --ttl 1500ms", "cairn put: --ttl: a lease lasts whole seconds, from 1s to 365d"},
       {"backup --json=0 verify", "cairn backup verify: FILE is missing"},
       {"lease grant soon",
        R"(cairn lease grant: TIME: "soon" is not a duration; write seconds, or a time such as 5s, )"
@@ -112,6 +107,23 @@ TEST_F(UsageTest, EachKindOfMistakeHasItsSentence) {
   EXPECT_EQ(err_,
             "cairn put: VALUE is missing\nUsage: cairn put KEY VALUE [OPTIONS]\n"
             "`cairn help put` shows the options and examples.\n");
+}
+
+TEST_F(UsageTest, TheParsersOwnMessagesNameTheOptionAndEchoNoSecret) {
+  for (const char* line : {"get k --node 10", "export --at 0", "chain --from x", "get k --stale",
+                           "get k --raw=maybe", "get k --keys-only --count", "bench --op x"}) {
+    const std::vector<std::string> words = CLI::detail::split(line, ' ');
+    const std::string option = *std::ranges::find_if(
+        words, [](const std::string& word) { return word.starts_with("--"); });
+    EXPECT_EQ(Run(words), 2) << line;
+    EXPECT_LT(err_.find(option.substr(0, option.find('='))), err_.find('\n')) << err_;
+  }
+  for (const char* option : {"--node", "--from"}) {
+    EXPECT_EQ(Run({"chain", option, std::string(64, 'a')}), 2);
+    EXPECT_EQ(err_.find("aaaa"), std::string::npos) << err_;
+    EXPECT_EQ(Run({"chain", option, "\x1b[2J"}), 2);
+    EXPECT_EQ(err_.find('\x1b'), std::string::npos) << err_;
+  }
 }
 
 TEST_F(UsageTest, HelpIsNoError) {

@@ -89,9 +89,10 @@ TEST_F(ShellTest, SaysWhichNodeAnsweredBesideTheAnswer) {
 TEST_F(ShellTest, StopsAreToldToTheNodeThatIsNamed) {
   EXPECT_EQ(Say("fault hold 3 accepted"), "the link is cut\n");
   EXPECT_EQ(fake_.order.back(), 3U);
-  EXPECT_EQ(Say("fault hold accepted"),
-            "usage: write fault hold N accepted|promise|decided, where N is the node\n");
-  EXPECT_EQ(Say("fault hold 3"), "usage: write hold accepted|promise|decided\n");
+  EXPECT_EQ(SayJson("fault hold accepted")["error"], "usage");
+  EXPECT_EQ(SayJson("fault hold 3")["error"], "usage");
+  EXPECT_EQ(Say("FAULT Pause 2"), "the link is cut\n");
+  EXPECT_EQ(client_.preferred(), 1U);
 }
 
 TEST_F(ShellTest, AnswersOperationsInBothForms) {
@@ -109,24 +110,29 @@ TEST_F(ShellTest, ABadLineGetsTheRightFormAndLosesNothing) {
   EXPECT_EQ(Say("Operation(put, k)"),
             "usage: write Operation(put, key, value), Operation(get, key) or Operation(del, key); "
             "put text with commas, spaces or quotes between quotes\n");
-  EXPECT_EQ(Say("put k v w"),
-            "usage: write put KEY VALUE; put text with commas, spaces or quotes between "
-            "quotes\n");
+  EXPECT_TRUE(Say("put k v w").starts_with("cairn put: unexpected argument \"w\"\nUsage: "));
   EXPECT_EQ(Say("stauts"),
-            "usage: there is no command \"stauts\"; did you mean status? help lists the "
-            "commands\n");
+            "usage: there is no command \"stauts\" in this console; did you mean status? help "
+            "lists the commands\n");
   EXPECT_NE(Say("printBlockchain").find("command of a server's console; here, chain prints"),
             std::string::npos);
   EXPECT_EQ(Say("put \"k v"),
             "usage: column 5: a quote is not closed; end the argument with a straight \", or write "
             "\\\" for a quote in it\n    put \"k v\n        ^\n");
-  for (const char* line : {"get k --stale", "get k --node 3", "get", "del", "fault", "fault x",
-                           "failLink(1)", "failLink(1, x)", "failProcess", "reconnect", "chain x",
-                           "chain --from x", "status x", "verify data/node1", "get k --from 3"}) {
-    EXPECT_EQ(Say(line).find("usage: "), 0U) << line;
+  for (const char* line :
+       {"get k --stale", "status --timeout 1", "scan a b", "watch k", "get", "del", "fault",
+        "fault x", "failLink(1)", "failLink(1, x)", "failProcess", "reconnect", "chain x",
+        "chain --from x", "status x", "verify data/node1", "get k --from 3"}) {
+    EXPECT_EQ(SayJson(line)["error"], "usage") << line;
     EXPECT_FALSE(left_);
   }
   EXPECT_TRUE(fake_.order.empty());
+}
+
+TEST_F(ShellTest, TheArgumentsOfAPlainOperationAreData) {
+  Say("put --ttl -");
+  EXPECT_EQ(store_, (std::map<std::string, std::string>{{"--ttl", "-"}}));
+  EXPECT_EQ(Say("get --ttl"), "-\n");
 }
 
 TEST_F(ShellTest, AnEmptyLineIsNoMistakeForPeople) {
