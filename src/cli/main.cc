@@ -245,7 +245,7 @@ int main(int argc, char** argv) {
   // If a file would become too large, that is an error and must not end the process.
   std::signal(SIGXFSZ, SIG_IGN);
   const std::vector<std::string> typed(argv + 1, argv + argc);
-  (void)cairn::cli::ParseAndRun(&app, typed, cairn::cli::RealStreams(), &exit_code);
+  cairn::cli::ParseAndRun(&app, typed, cairn::cli::RealStreams(), &exit_code);
   std::cout.flush();
   // The console's thread may still wait for a line, so no destructor of a global may wait for it.
   ::_exit(exit_code);

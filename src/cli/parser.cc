@@ -143,16 +143,14 @@ void AddRulesOfTypes(const CLI::App* app, CLI::App* command, const std::string& 
 
 }  // namespace
 
-bool ParseAndRun(CLI::App* app, const std::vector<std::string>& typed, const Streams& streams,
+void ParseAndRun(CLI::App* app, const std::vector<std::string>& typed, const Streams& streams,
                  int* exit_code) {
   AddRulesOfTypes(app, app, "", streams.err);
   const std::vector<std::string> words = CommandFirst(*app, typed);
   try {
     app->parse(std::vector<std::string>(words.rbegin(), words.rend()));
-    return true;
   } catch (const CLI::ParseError& error) {
     *exit_code = ReportParseError(*app, error, typed, words, streams);
-    return false;
   }
 }
 

@@ -13,8 +13,8 @@
 namespace cairn::cli {
 
 /// Runs the command of `app` that `typed` names; `typed` lacks the binary's name. If no command runs, prints
-/// the help, the version or the error, sets `exit_code`, and returns false. Call this only once for each app.
-bool ParseAndRun(CLI::App* app, const std::vector<std::string>& typed, const Streams& streams,
+/// the help, the version or the error, and sets `exit_code`. Call this only once for each app.
+void ParseAndRun(CLI::App* app, const std::vector<std::string>& typed, const Streams& streams,
                  int* exit_code);
 
 }  // namespace cairn::cli

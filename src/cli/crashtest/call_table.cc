@@ -76,8 +76,7 @@ std::string LineOf(const CallRow& row, Micros began, int endpoints, std::size_t 
                   ? "   "
                   : fmt::format("@{} ", call.port() - crashtest::ETCD_PORT + 1);
     }
-    const bool is_keep_alive = call.kind() == crashtest::KEEP_ALIVE;
-    const std::string number = call.number() == 0 || (is_keep_alive && !row.is_point)
+    const std::string number = call.number() == 0 || call.kind() == crashtest::KEEP_ALIVE
                                    ? ""
                                    : fmt::format("{} {}", NameOf(call.kind()), call.number());
     line += fmt::format("{:9} {:{}}  {}", number, call.name() + call.detail(), width,

@@ -68,7 +68,7 @@ const std::vector<FaultRow>& FaultRows() {
       {Fault::kLateWatch, "late-watch", {WATCH}, false, "starts late", "watch",
        "The watch started late, while other calls went on."},
       {Fault::kOutage, "outage", {READ, WRITE, WATCH}, true, "node cut off", "call",
-       "From this call on, the node had no majority: calls waited and failed, and watches stayed "
+       "From this call on, a node had no majority: its calls waited and failed, and watches stayed "
        "open but quiet unless they required a leader."},
       {Fault::kStale, "stale", {READ}, false, "stale result",
        "serializable read of a key that has changed",
@@ -78,7 +78,7 @@ const std::vector<FaultRow>& FaultRows() {
       {Fault::kOvertake, "overtake", {WRITE}, false, "timed out, applied last",
        "write at etcd's API", "The write timed out, and was applied after all later writes."},
       {Fault::kFreeze, "freeze", {READ, WRITE, WATCH}, false, "node frozen", "call at etcd's API",
-       "From this call on, the node accepted connections and answered nothing."},
+       "From this call on, a node accepted connections and answered nothing."},
   };
   // clang-format on
   return kRows;

@@ -243,7 +243,9 @@ class Injection {
     if (run_.is_failover() && !options_.outage) {
       driver_.PollUntil([this] { return driver_.HasCommandEnded(); });
     }
-    Note("the cluster is healthy again");
+    Note(driver_.application.is_running()
+             ? "the cluster is healthy again"
+             : "the command has ended, and only now the cluster heals");
   }
 
   void DelayWrite(bool is_overtaken) {
