@@ -14,6 +14,7 @@
 #include "base/text/nearest.h"
 #include "base/text/text.h"
 #include "cli/commands.h"
+#include "cli/data/key_verbs.h"
 #include "cli/help/help.h"
 #include "cli/parser.h"
 #include "cli/render/entry_text.h"
@@ -109,6 +110,14 @@ bool IsPlainOperation(std::string_view name, std::size_t arguments) {
   constexpr std::pair<std::string_view, std::size_t> kForms[] = {
       {"put", 2}, {"get", 1}, {"del", 1}, {"cas", 3}, {"history", 1}, {"scan", 0}, {"scan", 1}};
   return std::ranges::count(kForms, std::pair(name, arguments)) > 0;
+}
+
+/// Returns N for the line `get KEY --stale --node N`, and 0 for all other lines.
+NodeId NodeOfStaleGet(std::string_view name, const std::vector<std::string>& arguments) {
+  return name == "get" && arguments.size() == 4 && arguments[1] == "--stale" &&
+                 arguments[2] == "--node"
+             ? static_cast<NodeId>(terminal::ParseNumber(arguments[3], kMaxNodes).value_or(0))
+             : 0;
 }
 
 /// A stream that passes its text on as soon as a line is complete.
@@ -257,6 +266,9 @@ Shell::Reply Shell::Dispatch(const std::string& name, const Arguments& arguments
   if (IsPlainOperation(name, arguments.size())) {
     return RunOperation(name, arguments);
   }
+  if (const NodeId node = NodeOfStaleGet(name, arguments); node != 0) {
+    return RunOperation(name, arguments, node);
+  }
   if (name == "scan") {
     return Wrong(name, RightForm(name));
   }
@@ -275,17 +287,20 @@ Shell::Reply Shell::Dispatch(const std::string& name, const Arguments& arguments
 }
 
 // Scripts pipe these operations by the thousand, and a parser takes longer to build than they take to run.
-Shell::Reply Shell::RunOperation(const std::string& name, const Arguments& arguments) {
+Shell::Reply Shell::RunOperation(const std::string& name, const Arguments& arguments,
+                                 NodeId stale_node) {
   const std::string key = arguments.empty() ? "" : arguments.front();
   if (name == "scan") {
-    return RunCommandLine(name, {"get", "--prefix", "--", key});
+    return RunCommand(name, [&key](const Invocation& verb) {
+      return RunRange(verb, {.from = key, .to = api::EndOfPrefix(key)}, 0, /*descending=*/false);
+    });
   }
   if (name == "history") {
-    return RunCommandLine(name, {name, "--", key});
+    return RunCommand(name, [&key](const Invocation& verb) { return RunHistory(verb, key, 0); });
   }
   Reply reply{.asked = {name, key, {}}};
   if (name == "get") {
-    reply.result = client_->Get(key);
+    reply.result = stale_node == 0 ? client_->Get(key) : client_->GetStale(stale_node, key);
     reply.asked.value = reply.result.ok() ? std::optional(reply.result.value) : std::nullopt;
     reply.text = ShownValue(to_terminal_, reply.result.value) + "\n";
     return reply;
@@ -325,13 +340,27 @@ Shell::Reply Shell::RunOnNodes(const std::string& name, const Arguments& argumen
 }
 
 Shell::Reply Shell::RunCommandLine(const std::string& name, Arguments words) {
+  if (json_ && name != "help") {
+    words.insert(words.begin(), "--json");
+  }
+  return RunCommand(name, [&words](const Invocation& verb) {
+    CLI::App app;
+    app.require_subcommand(1)->ignore_case();
+    GlobalOptions global;
+    int code = 0;
+    AddClientCommands(&app, &global, &code, verb.streams);
+    AddHelp(&app, &code, verb.streams);
+    ParseAndRun(&app, words, verb.streams, &code);
+    return code;
+  });
+}
+
+Shell::Reply Shell::RunCommand(const std::string& name,
+                               const std::function<int(const Invocation&)>& run) {
   Reply reply{.asked = {name, {}, {}}};
   const char* const list = FindConsoleCommand(name)->list;
   if (list != nullptr) {
     reply.more[list] = text::Json::array();
-  }
-  if (json_ && name != "help") {
-    words.insert(words.begin(), "--json");
   }
   const Print merge = [&](const std::string& output) {
     MergeJsonOutput(output, list, &reply.more);
@@ -347,12 +376,7 @@ Shell::Reply Shell::RunCommandLine(const std::string& name, Arguments words) {
                         .environment = nullptr,
                         .to_terminal = to_terminal_,
                         .console = client_};
-  CLI::App app;
-  app.require_subcommand(1)->ignore_case();
-  GlobalOptions global;
-  AddClientCommands(&app, &global, &reply.exit_code, streams);
-  AddHelp(&app, &reply.exit_code, streams);
-  ParseAndRun(&app, words, streams, &reply.exit_code);
+  reply.exit_code = run({client_, streams, json_});
   if (reply.exit_code != 0 && reply.more.value("ok", true)) {
     reply.more.update({{"ok", false}, {"error", CodeName(Code::kOther)}});
   }

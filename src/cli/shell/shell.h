@@ -11,6 +11,7 @@
 
 #include "base/text/json.h"
 #include "base/text/lines.h"
+#include "cli/invocation.h"
 #include "cli/render/render.h"
 #include "cli/streams.h"
 #include "cli/terminal/command_line.h"
@@ -42,7 +43,7 @@ class Shell {
     client::OperationResult result = {};
     std::string text = {};
     text::Json more = text::Json::object();
-    int exit_code = 0;  ///< Of a line that was passed to the parser.
+    int exit_code = 0;  ///< Of a line that RunCommand has run.
     bool leave = false;
   };
   using Arguments = std::vector<std::string>;
@@ -50,10 +51,12 @@ class Shell {
   static Reply Wrong(const std::string& op, std::string message);
   Reply Answer(const text::Line& line);
   Reply Dispatch(const std::string& name, const Arguments& arguments);
-  Reply RunOperation(const std::string& name, const Arguments& arguments);
+  Reply RunOperation(const std::string& name, const Arguments& arguments, NodeId stale_node = 0);
   Reply RunOnNodes(const std::string& name, const Arguments& arguments);
   /// Runs `cairn WORDS` with the console's client.
   Reply RunCommandLine(const std::string& name, Arguments words);
+  /// Turns the output and the exit code of `run` into the console's reply.
+  Reply RunCommand(const std::string& name, const std::function<int(const Invocation&)>& run);
 
   client::Client* client_;
   bool json_;
