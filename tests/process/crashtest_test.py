@@ -138,9 +138,10 @@ class CrashtestFaults(CrashtestCase):
     def test_a_lease_is_lost_at_its_first_keep_alive_even_if_the_command_ends_sooner(self):
         require("etcdctl")
         done = self.crashtest(3, "--point", "1:lease", "--call", "keep-alive", "--", "sh", "-c", """
-            lease=$(etcdctl lease grant 15 | cut -d' ' -f2); etcdctl lease keep-alive --once $lease &
+            lease=$(etcdctl lease grant 15 | cut -d' ' -f2)
+            etcdctl lease keep-alive --once $lease &
             mkdir once || { wait $!; exit; }
-            until grep -q "client keep-alive 1" "$CAIRN_RUN_DIR/../node.log"; do sleep 0.05; done""")
+            until grep -q "keep-alive 1" "$CAIRN_RUN_DIR/../node.log"; do sleep 0.05; done""")
         self.assertIn("keep-alive 1: held until the test revokes a lease of 15 s", done.text)
 
     def test_the_check_alone_judges_a_run_in_which_a_lease_has_expired(self):
@@ -212,7 +213,8 @@ class CrashtestSuites(CrashtestCase):
                          [(1, 'put "k"')])
 
     def test_a_point_follows_its_call_when_the_order_changes(self):
-        script = """exec 2>/dev/null; if mkdir once || mkdir twice; then cairn put a 1; cairn put b 1
+        script = """exec 2>/dev/null
+                    if mkdir once || mkdir twice; then cairn put a 1; cairn put b 1
                     else cairn put b 1; cairn put a 1; exit 1; fi"""
         done = self.crashtest(3, "--faults", "before", "--", "sh", "-c", script)
         self.assertRegex(done.text, '(?s)write 2, put "a": .*> .* write 2 +put "a".*'
@@ -238,7 +240,8 @@ class CrashtestSuites(CrashtestCase):
     def test_only_two_calls_of_a_name_are_points_unless_all_are_asked_for(self):
         script = "for i in 1 2 3; do cairn put k $i; done"
         self.assertEqual(len(self.requests("--jobs", "2", "--", "sh", "-c", script)), 2)
-        self.assertEqual(len(self.requests("--jobs", "3", "--all-calls", "--", "sh", "-c", script)), 3)
+        self.assertEqual(
+            len(self.requests("--jobs", "3", "--all-calls", "--", "sh", "-c", script)), 3)
 
     def test_a_fault_that_is_never_injected_fails_the_test(self):
         done = self.crashtest(3, "--faults", "before,outage", "--prefix", "k", "--", "sh", "-c",

@@ -52,7 +52,8 @@ class Drill(unittest.TestCase):
         self.assert_plays("forgotten", "no majority that knows the chain", r"Red\. Node \d leads")
 
     def test_upgrade(self):
-        self.assert_plays("upgrade", r"\| node \d leads", "None of the clients' .* writes has failed")
+        self.assert_plays("upgrade", r"\| node \d leads",
+                          "None of the clients' .* writes has failed")
 
     def test_restore(self):
         self.assert_plays("restore", r"\| anna", r"--accept-recovery \d+:", r"\(exit code 3\)")

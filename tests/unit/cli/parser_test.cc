@@ -34,7 +34,8 @@ class ParserTest : public ::testing::Test {
     Streams streams = RealStreams();
     streams.err = &printed;
     int code = 0;
-    if (ParseAndRun(&app, CLI::detail::split(line, ' '), streams, &code)) {
+    ParseAndRun(&app, CLI::detail::split(line, ' '), streams, &code);
+    if (code == 0) {
       printed << key << "|" << out << "|" << wait << "|" << force;
     }
     return printed.str().substr(0, printed.str().find('\n'));
