@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <numeric>
 #include <vector>
 
 #include "base/common/types.h"
@@ -37,7 +38,11 @@ bool Matters(const CallRecord& call, TableDetail detail) {
 
 std::vector<CallRow> RowsOf(const CrashRun& run, TableDetail detail) {
   std::vector<CallRow> rows;
-  for (int i = 0; i < run.calls_size(); ++i) {
+  // The test logs its own notes at once, and the node's records only at the next poll.
+  std::vector<int> order(static_cast<std::size_t>(run.calls_size()));
+  std::iota(order.begin(), order.end(), 0);
+  std::ranges::stable_sort(order, {}, [&run](int index) { return run.calls(index).time(); });
+  for (const int i : order) {
     const CallRecord& call = run.calls(i);
     const bool is_point = run.is_reached() && i == static_cast<int>(run.point());
     if (!is_point && detail != TableDetail::kAll && !Matters(call, detail)) {
