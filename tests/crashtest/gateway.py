@@ -1,6 +1,7 @@
 """A small client of etcd's JSON gateway, for the Python applications of this folder."""
 
 import base64
+import contextlib
 import http.client
 import json
 import os
@@ -9,6 +10,11 @@ import urllib.request
 
 ERRORS = (OSError, http.client.HTTPException)
 _DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+# An application may change these settings.
+endpoints = os.environ["ETCDCTL_ENDPOINTS"].split(",")  # Calls go to the first one.
+timeout = None
+watches_require_a_leader = True
 
 
 def encode(text):
@@ -19,13 +25,35 @@ def decode(text):
     return base64.b64decode(text).decode()
 
 
-def post(path, **body):
-    return _DIRECT.open(f"{os.environ['ETCDCTL_ENDPOINTS']}/v3/{path}", json.dumps(body).encode())
+@contextlib.contextmanager
+def _post(path, body, headers):
+    """Yields the response. After an error, the next call goes to another endpoint."""
+    endpoint = endpoints[0]
+    request = urllib.request.Request(f"{endpoint}/v3/{path}", json.dumps(body).encode(), headers)
+    try:
+        with _DIRECT.open(request, timeout=timeout) as response:
+            yield response
+    except ERRORS:
+        endpoints[:] = sorted(endpoints, key=lambda each: each == endpoint)
+        raise
 
 
 def call(path, **body):
-    with post(path, **body) as response:
+    with _post(path, body, {}) as response:
         return json.load(response)
+
+
+def watch(**request):
+    """Yields the watch's responses, and raises an error when the watch ends."""
+    headers = {"Grpc-Metadata-Hasleader": "true"} if watches_require_a_leader else {}
+    with _post("watch", {"create_request": request}, headers) as feed:
+        for message in map(json.loads, feed):
+            if "result" not in message:
+                break
+            yield message["result"]
+            if message["result"].get("canceled"):
+                break
+        raise ConnectionError("the watch has ended")
 
 
 def retry(action, pause=0.2):

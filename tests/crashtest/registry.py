@@ -2,7 +2,6 @@
 """A load balancer follows a registry of backends, while three backends register.
 The bug: after `compacted`, it resumes at the compacted revision and does not list again."""
 
-import json
 import os
 import pathlib
 import sys
@@ -27,13 +26,11 @@ class Balancer:
             listed = gateway.call("kv/range", **RANGE)
             self.backends = {gateway.decode(entry["key"]) for entry in listed.get("kvs", [])}
             self.revision = int(listed["header"]["revision"]) + 1
-        request = {**RANGE, "start_revision": self.revision}
-        with gateway.post("watch", create_request=request) as feed:
-            for line in feed:
-                self.is_watching.set()
-                self.take(json.loads(line).get("result", {}))
-                if BACKENDS[-1] in self.backends:
-                    return
+        for result in gateway.watch(**RANGE, start_revision=self.revision):
+            self.is_watching.set()
+            self.take(result)
+            if BACKENDS[-1] in self.backends:
+                return
 
     def take(self, result):
         if "compact_revision" in result:
@@ -55,8 +52,7 @@ def register(balancer):
 def main():
     balancer = Balancer()
     threading.Thread(target=register, args=(balancer,), daemon=True).start()
-    while BACKENDS[-1] not in balancer.backends:
-        gateway.retry(balancer.follow)
+    gateway.retry(balancer.follow)
     TABLE.write_text(" ".join(sorted(balancer.backends)))
 
 

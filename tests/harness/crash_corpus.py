@@ -11,27 +11,49 @@ class Application(typing.NamedTuple):
     file: str
     fault: str  # It exposes the bug.
     tool: str
-    point: tuple = ()  # The options for one failing point, if CI runs the application.
+    point: str = ""  # The options for one failing point, if CI runs the application.
+    endpoints: int = 1
+    hangs: bool = False  # The bug makes the application wait for ever.
+
+    @property
+    def failure(self):
+        """The result of a point that exposes the bug."""
+        return "timed_out" if self.hangs else "failed"
 
     def words(self, mode, *options, command=None):
         """Returns the arguments of `cairn crashtest`."""
         command = command or [str(FOLDER / self.file)]
-        return ["--setup", shlex.join([*command, "setup"]),
+        timeout = ["--timeout", "15s"] if self.hangs and mode == "buggy" else []
+        return ["--endpoints", str(self.endpoints), *timeout,
+                "--setup", shlex.join([*command, "setup"]),
                 "--check", shlex.join([*command, "check"]), *options, "--", *command, mode]
 
 
 CORPUS = (
-    Application("order.sh", "before", "etcdctl", ("--point", "1:before")),
-    Application("counter.py", "after", "python3", ("--point", "1:after")),
-    Application("transfer.sh", "kill", "sh", ("--point", "1:kill")),
+    Application("order.sh", "before", "etcdctl", "--point 1:before"),
+    Application("counter.py", "after", "python3", "--point 1:after"),
+    Application("payment.sh", "timeout", "etcdctl", "--point 1:timeout"),
+    Application("transfer.sh", "kill", "sh", "--point 1:kill"),
+    Application("worker.py", "kill", "python3", "--point 2:kill"),
     Application("roster.py", "lease", "python3",
-                ("--point", "1:lease", "--call", 'txn with put "roster"')),
-    Application("flags.mjs", "watch", "node", ("--point", "1:watch")),
-    Application("registry.py", "compact", "python3", ("--point", "1:compact")),
-    Application("rollout.sh", "late-watch", "etcdctl",
-                ("--point", "1:late-watch", "--settle", "6")),
-    Application("defaults.sh", "outage", "etcdctl", ("--point", "1:outage")),
-    Application("seat.sh", "stale", "sh", ("--point", "1:stale")),
+                """--point 1:lease --call 'txn with put "roster"'"""),
+    Application("announce.py", "lease", "python3", "--point 1:lease --call keep-alive"),
+    Application("flags.mjs", "watch", "node", "--point 1:watch"),
+    Application("registry.py", "compact", "python3", "--point 1:compact", endpoints=3),
+    Application("rollout.sh", "late-watch", "etcdctl", "--point 1:late-watch --settle 6"),
+    Application("defaults.sh", "outage", "etcdctl", "--point 1:outage"),
+    Application("reload.sh", "outage", "etcdctl", """--point 1:outage --call 'watch "config"'"""),
+    Application("seat.sh", "stale", "sh", "--point 1:stale"),
+    Application("sign-up.sh", "stale", "etcdctl", "--point 1:stale"),
+    Application("report.py", "outage", "python3",
+                """--point 1:outage --call 'txn with put "report"'""", endpoints=3, hangs=True),
+    Application("standby.py", "outage", "python3",
+                """--point 1:outage --call 'txn with put "primary"'""", endpoints=3, hangs=True),
+    Application("refund.py", "late", "python3", "--point 1:late", endpoints=3),
+    Application("version.sh", "overtake", "etcdctl", "--point 1:overtake", endpoints=3),
+    Application("settings.py", "freeze", "python3", "--point 1:freeze", endpoints=3, hangs=True),
     Application("stock", "lease", "go"),
+    Application("routes", "watch", "go"),
     Application("visits.cjs", "after", "npm"),
+    Application("campaign.cjs", "timeout", "npm", hangs=True),
 )
