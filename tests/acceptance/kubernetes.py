@@ -17,7 +17,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 # In the place of this folder, whose files have the names of packages.
 sys.path[:1] = [str(HERE / "kube"), str(HERE.parent)]
 
-import programs  # noqa: E402
+from acceptance.lib import conda  # noqa: E402
 from stories import STORIES, Stage  # noqa: E402
 
 
@@ -57,7 +57,8 @@ def main():
         parser.error(f"{options.etcd} is not an executable file")
     # So that processes end and files go also when this is told to stop.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    found = programs.find()
+    found = conda.find("kubernetes", ("kube-apiserver", "kubectl"),
+                       ("kubernetes-server=1.34", "kubernetes-client=1.34"))
     failed = [
         name
         for name in names
