@@ -72,10 +72,8 @@ def is_judged_rightly(application, mode, command, folder):
     results = collections.Counter(point["result"] for point in points)
     if mode == "correct":
         is_right = done.returncode == 0
-    elif application.hangs:
-        is_right = done.returncode == 3 and "timed_out" in results
     else:
-        is_right = done.returncode == 3 and any(point.get("check_exit_code") for point in points)
+        is_right = done.returncode == 3 and any(map(application.is_exposed_by, points))
     summary = ", ".join(f"{count} {result}" for result, count in results.items())
     return report(f"{application.file} {mode}", is_right, summary, done.stdout + done.stderr)
 

@@ -15,17 +15,15 @@ class Application(typing.NamedTuple):
     endpoints: int = 1
     hangs: bool = False  # The bug makes the application wait for ever.
 
-    @property
-    def failure(self):
-        """The result of a point that exposes the bug."""
-        return "timed_out" if self.hangs else "failed"
+    def is_exposed_by(self, point):
+        """Returns whether this point of a JSON report has failed because of the bug."""
+        expected = (self.fault, "timed_out" if self.hangs else "failed", 1)
+        return (point["crash"], point["result"], point.get("check_exit_code")) == expected
 
     def words(self, mode, *options, command=None):
         """Returns the arguments of `cairn crashtest`."""
         command = command or [str(FOLDER / self.file)]
-        timeout = ["--timeout", "15s"] if self.hangs and mode == "buggy" else []
-        return ["--endpoints", str(self.endpoints), *timeout,
-                "--setup", shlex.join([*command, "setup"]),
+        return ["--endpoints", str(self.endpoints), "--setup", shlex.join([*command, "setup"]),
                 "--check", shlex.join([*command, "check"]), *options, "--", *command, mode]
 
 

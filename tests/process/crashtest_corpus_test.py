@@ -16,7 +16,8 @@ CONCURRENT_POINTS = 6
 
 class CrashtestCorpus(CrashtestCase):
     def run_point(self, application, mode):
-        words = application.words(mode, "--json", *shlex.split(application.point))
+        timeout = ["--timeout", "20s"] if application.hangs and mode == "buggy" else []
+        words = application.words(mode, "--json", *timeout, *shlex.split(application.point))
         return run_cairn("crashtest", *words, environment=self.environment, cwd=self.folder,
                          patience=5 * PATIENCE)
 
@@ -33,8 +34,10 @@ class CrashtestCorpus(CrashtestCase):
         for (application, mode), run in runs.items():
             with self.subTest(application.file, mode=mode):
                 done = run.result()
-                code, result = (3, application.failure) if mode == "buggy" else (0, "passed")
-                self.assertEqual(done.code, code, done)
+                self.assertEqual(done.code, 3 if mode == "buggy" else 0, done)
                 [point] = done.json["points"]
-                self.assertEqual((point["crash"], point["result"]), (application.fault, result))
+                if mode == "buggy":
+                    self.assertTrue(application.is_exposed_by(point), done)
+                else:
+                    self.assertEqual(point["result"], "passed", done)
         self.assertEqual(self.processes(), [])

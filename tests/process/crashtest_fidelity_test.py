@@ -49,8 +49,9 @@ class CrashtestFidelity(CrashtestCase):
         return self.pool.submit(run)
 
     def record_imitation(self, options, *words):
-        prefix = [PROGRAM, "crashtest", "--mark", "1", "--timeout", "4m", *shlex.split(options), "--"]
-        return self.record(prefix, "cairn crashtest --begin", "cairn crashtest --end", *words)
+        prefix = [PROGRAM, "crashtest", "--mark", "1", "--timeout", "4m", *shlex.split(options)]
+        return self.record([*prefix, "--"], "cairn crashtest --begin", "cairn crashtest --end",
+                           *words)
 
     def record_cut_off_node(self, has_other_endpoints):
         cluster = self.make_cluster(3, etcd=True).form()
