@@ -67,6 +67,10 @@ int VerifyFiles(VerifyWords words, const Context& context) {
     return refuse(found.status());
   }
   FileKind kind = found.value();
+  for (std::size_t i = 1; kind == FileKind::kUnknown && i < words.files.size(); ++i) {
+    const Result<FileKind> other = KindOfFile(words.files[i]);  // The first file may be damaged.
+    kind = other.ok() && other.value() == FileKind::kProof ? FileKind::kProof : kind;
+  }
   // A pipe can be read only once, so the options decide its kind. A backup may begin with an archive directory.
   if (std::error_code error;
       kind == FileKind::kUnknown && !std::filesystem::is_regular_file(first, error)) {

@@ -200,6 +200,7 @@ class TlsFiles(ProcessTest):
         self.make("client", CLIENT, by="other")
         root, other = self.read("root.pem"), self.read("other.pem")
         for bundle in (root + re.sub(rb"(?m)^", b"  ", other), root.rstrip() + other,
+                       root.rstrip() + b"\xef\xbb\xbf" + other, root.rstrip() + b" " + other,
                        (root + other).replace(b"\n", b"\r\n")):
             self.put({"trusted.pem": bundle})
             self.reload(0)

@@ -27,8 +27,10 @@ Result<std::string> ReadPem(const std::string& path) {
   while (const std::optional<text::Line> line = reader.Next()) {
     std::string bare(text::IsComment(line->text) ? "" : text::Trim(line->text));
     // `cat` joins two lines if a file lacks its last newline.
-    if (const std::size_t joint = bare.find("----------BEGIN"); joint != std::string::npos) {
-      bare.insert(joint + std::strlen("-----"), "\n");
+    if (const std::size_t begin = bare.find("-----BEGIN");
+        bare.starts_with("-----END") && begin != std::string::npos) {
+      const std::size_t end = bare.rfind('-', begin - 1) + 1;
+      bare.replace(end, begin - end, "\n");  // A space or a UTF-8 mark may lie between them.
     }
     pem.append(bare).push_back('\n');
   }
