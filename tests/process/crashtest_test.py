@@ -356,6 +356,15 @@ class CrashtestServices(CrashtestCase):
         self.crashtest(0, "--point", "1:before", "--settle", "1h", "--service", service,
                        "--check", "cairn get up && ! mkdir once", "--", "true")
 
+    def test_the_check_waits_for_a_lease_that_is_no_longer_renewed(self):
+        service = """lease=$(cairn lease grant 8s); lease=${lease%% *}
+            cairn put up 1 --lease $lease; cairn lease keep-alive $lease
+            touch renewed; exec sleep 600"""
+        self.crashtest(0, "--point", "1:after", "--call", 'put "k"', "--service", service,
+                       "--check", "cairn get up >>seen || echo gone >>seen", "--", "sh", "-c",
+                       "until rm renewed; do sleep 0.1; done; cairn put k v")
+        self.assertEqual(self.seen(), ["gone", "gone"])
+
     def test_a_service_that_ignores_sigterm_is_killed_and_that_is_no_pass(self):
         done = self.crashtest(2, "--timeout", "10s", "--service",
                               "trap '' TERM; touch ready; sleep 600", "--", "sh", "-c",

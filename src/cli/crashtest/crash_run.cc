@@ -69,6 +69,7 @@ class FaultRun {
       InjectFault(point_.fault, setup_leases, &driver_);
       driver_.is_injecting = false;
     }
+    const int healed = run_.calls_size();
     const std::uint64_t received = plan_.received();
     plan_.Clear();
     plan_.set_prefix(options_.prefix);
@@ -83,8 +84,34 @@ class FaultRun {
     // After a fault, the table of a failure also shows what the services do during the check.
     driver_.log.is_open = run_.is_reached() && !options_.services.empty();
     if (driver_.log.is_open && !options_.check.empty()) {
+      AwaitRenewals(healed);
       driver_.log.AddNote("the command has ended, and the check begins");
     }
+  }
+
+  /// A service that has stopped its keep-alives looks healthy until its lease expires. So this waits until
+  /// each lease that was renewed before the call with the index `healed` is renewed again, or has ended.
+  void AwaitRenewals(int healed) {
+    std::set<api::LeaseId> present;
+    for (const api::LeaseState& lease : driver_.Leases()) {
+      if (lease.seconds * kSecond <= options_.timeout) {
+        present.insert(lease.id);
+      }
+    }
+    std::set<api::LeaseId> doubtful;
+    int next = 0;
+    driver_.Wait(options_.timeout + kSecond, [&] {
+      for (; next < run_.calls_size(); ++next) {
+        const CallRecord& call = run_.calls(next);
+        if (next < healed && call.kind() == crashtest::KEEP_ALIVE &&
+            present.contains(call.lease())) {
+          doubtful.insert(call.lease());
+        } else {
+          doubtful.erase(call.lease());  // It is renewed, revoked or has expired.
+        }
+      }
+      return doubtful.empty();
+    });
   }
 
   /// Releases calls until the point's call arrives, and makes that the node's target. Returns false if it

@@ -195,7 +195,7 @@ class Injection {
     plan_.set_action(is_keep_alive ? Interception::SERVE : Interception::HOLD);
     driver_.WaitForApplication(options_.settle);
     if (!is_keep_alive) {
-      Note(fmt::format("write {} is served now", call_.number()));
+      Note(fmt::format("write {} is released now", call_.number()));
       Release(Interception::SERVE);
     }
   }

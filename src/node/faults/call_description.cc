@@ -114,11 +114,14 @@ CallRecord DescribeRange(const api::RangeCall& range, bool is_native, const std:
       range.view == api::View::kAt ? fmt::format(" at revision {}", range.revision) : consistency);
 }
 
-std::string DescribeEntries(const std::vector<api::Entry>& entries, std::uint64_t count) {
-  return count == 1 && entries.size() == 1 && !entries[0].value.empty()
-             ? ValueText(entries[0].value)
-         : count == 0 ? "no key"
-                      : fmt::format("{} key{} in the range", count, count == 1 ? "" : "s");
+/// Shows a single entry, with its key unless the call's name has it, and otherwise the number of keys.
+std::string DescribeEntries(const CallRecord& call, const std::vector<api::Entry>& entries,
+                            std::uint64_t count) {
+  if (count == 1 && entries.size() == 1 && !entries[0].value.empty()) {
+    const std::string key = KeyInName(entries[0].key);
+    return (call.name().ends_with(key) ? "" : key + " = ") + ValueText(entries[0].value);
+  }
+  return count == 0 ? "no key" : fmt::format("{} key{} in the range", count, count == 1 ? "" : "s");
 }
 
 std::string DescribeEvents(const std::vector<api::Entry>& events) {
@@ -131,11 +134,12 @@ std::string DescribeEvents(const std::vector<api::Entry>& events) {
                      events.size() > 1 ? fmt::format(", and {} more", events.size() - 1) : "");
 }
 
-std::string OutcomeOf(CallKind kind, const api::ReplyBody& reply) {
+std::string OutcomeOf(const CallRecord& call, const api::ReplyBody& reply) {
+  const CallKind kind = call.kind();
   if (const auto* part = std::get_if<api::RangePart>(&reply)) {
     if (kind == crashtest::READ) {
       const auto count = std::max<std::uint64_t>(part->count, part->entries.size());
-      return fmt::format("{} at revision {}", DescribeEntries(part->entries, count),
+      return fmt::format("{} at revision {}", DescribeEntries(call, part->entries, count),
                          part->revision);
     }
     return kind == crashtest::WATCH && part->entries.empty()
@@ -159,7 +163,7 @@ std::string OutcomeOf(CallKind kind, const api::ReplyBody& reply) {
   }
   const Result<api::TxnResult> result = api::DecodeResult(answer.value);
   return result.ok() && !result->parts.empty()
-             ? DescribeEntries(result->parts[0].entries, result->parts[0].count)
+             ? DescribeEntries(call, result->parts[0].entries, result->parts[0].count)
              : ValueText(answer.value);
 }
 
@@ -248,7 +252,7 @@ void DescribeReply(const api::ReplyBody& reply, CallRecord* record) {
                          (answer->code != Code::kOk ||
                           (record->kind() == crashtest::KEEP_ALIVE && answer->value.empty())));
   if (record->outcome().empty()) {
-    record->set_outcome(OutcomeOf(record->kind(), reply));
+    record->set_outcome(OutcomeOf(*record, reply));
   }
 }
 
