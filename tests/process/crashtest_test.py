@@ -145,9 +145,9 @@ class CrashtestFaults(CrashtestCase):
         self.assertIn("keep-alive 1: held until the test revokes a lease of 15 s", done.text)
 
     def test_the_check_alone_judges_a_run_in_which_a_lease_has_expired(self):
-        script = """cairn put k v --ttl 1s
-                    until ! cairn get k; do sleep 0.1; done; exit 1"""
-        done = self.crashtest(0, "--point", "2:before", "--check", "true", "--", "sh", "-c", script)
+        script = """cairn put k v; mkdir once || mkdir twice && exit
+                    cairn put held v --ttl 1s; while cairn get held; do sleep 0.1; done; exit 1"""
+        done = self.crashtest(0, "--faults", "before", "--check", "true", "--", "sh", "-c", script)
         self.assertIn("ok (exit 1; the check passed)", done.text)
 
     def test_a_late_write_lands_before_the_next_and_an_overtaken_one_before_the_check(self):
@@ -349,7 +349,7 @@ class CrashtestServices(CrashtestCase):
         self.crashtest(0, "--faults", "kill", "--service", self.SERVICE,
                        "--check", f'starts=$({self.ASK}) && echo $starts >>seen', "--", "sh", "-c",
                        f"echo command >>seen; until {self.ASK}; do sleep 0.1; done")
-        self.assertEqual(self.seen(), 2 * ["command", "start"] + ["command", "start start"])
+        self.assertEqual(self.seen(), 2 * ["command", "start"] + 2 * ["command"] + ["start start"])
 
     def test_a_service_that_exits_is_restarted_and_the_check_is_repeated(self):
         service = 'curl -sf "$CAIRN_HTTP_URL/put?key=up" -d yes && exec sleep 600'
@@ -366,10 +366,19 @@ class CrashtestServices(CrashtestCase):
         self.assertEqual(self.seen(), ["gone", "gone"])
 
     def test_a_service_that_ignores_sigterm_is_killed_and_that_is_no_pass(self):
-        done = self.crashtest(2, "--timeout", "10s", "--service",
-                              "trap '' TERM; touch ready; sleep 600", "--", "sh", "-c",
-                              "until test -e ready; do sleep 0.05; done")
-        self.assertIn("did not end within 10 s after SIGTERM", done.err)
+        done = self.crashtest(2, "--timeout", "8s", "--service",
+                              "trap '' TERM; cairn put k v; touch ready; sleep 600",
+                              "--", "sh", "-c", "until rm ready; do sleep 0.05; done")
+        self.assertIn("did not end within 8 s after SIGTERM", done.err)
+
+    def test_a_service_that_no_point_would_test_is_refused(self):
+        command = ("--", "cairn", "put", "k", "v")
+        self.assertIn("passes without --service too",
+                      self.crashtest(2, "--service", "sleep 600", *command).err)
+        late = 'until test -e "$CAIRN_RUN_DIR/go"; do sleep 0.05; done; cairn put up 1; sleep 600'
+        self.assertIn("no call of --service is a crash point", self.crashtest(
+            2, "--service", late, "--check", 'touch "$CAIRN_RUN_DIR/go"; cairn get up',
+            *command).err)
 
     def test_an_interruption_ends_a_service_that_ignores_sigterm_and_leaves_a_whole_report(self):
         for number in (signal.SIGINT, signal.SIGKILL):
@@ -428,6 +437,7 @@ class CrashtestMistakes(CrashtestCase):
                 ("--point 1:freeze -- true", "freeze needs --endpoints 3"),
                 ("--service ./missing -- sleep 600", "--service exited with 127"),
                 ("--service true -- sleep 600", "must run in the foreground"),
+                ("--point 1:before --service false -- sleep 600", "--service exited with 1"),
                 ("--service 'sleep 600' --timeout 100ms -- sleep 600", "has printed nothing"),
                 *((f"--point '{point}' -- true", "not a crash point")
                   for point in ("", "2", "0:after", "1:x"))):

@@ -13,17 +13,12 @@
 namespace cairn::cli {
 namespace {
 
-/// How long a service may take to end in a run without a fault. Kubernetes allows a pod as long.
-constexpr Micros kServiceStopTime = 30 * kSecond;
 constexpr Micros kCheckPause = kSecond / 4;
 
 class FaultRun {
  public:
   FaultRun(const RunOptions& options, const CrashPoint& point, const std::string& folder)
-      : options_(options),
-        point_(point),
-        folder_(folder),
-        driver_(options, folder, is_baseline()) {}
+      : options_(options), point_(point), folder_(folder), driver_(options, folder) {}
 
   CrashRun Execute(bool is_variant) && {
     run_.set_is_variant(is_variant);
@@ -62,10 +57,11 @@ class FaultRun {
     for (const std::string& service : options_.services) {
       driver_.application.AddService(service, stop_time());
     }
+    driver_.may_service_exit = point_.baseline != nullptr;  // That has shown that it can run.
     driver_.StartCommand();
     if (!is_baseline() && HoldPoint()) {
       run_.set_is_reached(true);
-      driver_.is_injecting = true;
+      driver_.is_injecting = driver_.may_service_exit = true;
       InjectFault(point_.fault, setup_leases, &driver_);
       driver_.is_injecting = false;
     }
@@ -78,7 +74,7 @@ class FaultRun {
     driver_.Poll();
     run_.set_exit_code(driver_.application.exit_code());
     const bool has_lost_lease =
-        run_.ended_leases() > (point_.baseline != nullptr ? point_.baseline->ended_leases : 0);
+        point_.baseline != nullptr && run_.ended_leases() > point_.baseline->ended_leases;
     run_.set_allows_failure(run_.is_reached() && !run_.is_failover() &&
                             (RowOf(point_.fault).allows_failure || has_lost_lease));
     // After a fault, the table of a failure also shows what the services do during the check.
@@ -186,16 +182,11 @@ class FaultRun {
     const Micros began = system::MonotonicNow();
     driver_.application.StopServices();
     driver_.PollUntil([this] { return !driver_.application.has_running_service(); });
+    run_.set_has_killed_service(is_baseline() && !sizes.empty() &&
+                                system::MonotonicNow() >= began + stop_time());
     // The lines of this shutdown would hide those that explain a failure.
-    for (std::size_t i = 0; i < sizes.size(); ++i) {
+    for (std::size_t i = 0; i < sizes.size() && !run_.has_killed_service(); ++i) {
       std::filesystem::resize_file(folder_ + ServiceOutput(i), sizes[i], ignored);
-    }
-    if (is_baseline() && !options_.services.empty() &&
-        system::MonotonicNow() >= began + stop_time()) {
-      run_.set_service_problem(
-          fmt::format("did not end within {} s after SIGTERM, and was killed; make it handle that "
-                      "signal",
-                      static_cast<double>(stop_time()) / kSecond));
     }
   }
 

@@ -181,7 +181,7 @@ class Crashtest {
           fmt::format("can't create a folder in {}: {}; set TMPDIR to a writable directory", parent,
                       storage::ErrnoText(errno)));
     }
-    runner_.emplace(&run, root_, options_.jobs);
+    runner_.emplace(root_, options_.jobs);
     return Status::Ok();
   }
 
@@ -220,19 +220,55 @@ class Crashtest {
       CAIRN_RETURN_IF_ERROR(CheckRun(run, folder));
       return point.number == 0 ? TakeBaseline(std::move(run), folder) : Report(point, run, folder);
     };
-    // The second run without a fault shows which parts of the keys are random.
-    while (plan_.points.empty()) {
-      CAIRN_RETURN_IF_ERROR(runner_->Test({CrashPoint{}}, take));
+    const RunOptions& run = options_.run;
+    if (!options_.point) {
+      // The second run without a fault shows which parts of the keys are random.
+      CAIRN_RETURN_IF_ERROR(runner_->Test(run, {CrashPoint{}}, take));
+      CAIRN_RETURN_IF_ERROR(runner_->Test(run, {CrashPoint{}}, take));
+      CAIRN_RETURN_IF_ERROR(run.services.empty() ? Status::Ok() : CheckServicesMatter());
+      PrintPlan(*std::exchange(first_run_, std::nullopt));
     }
-    return runner_->Test(plan_.points, take);
+    return runner_->Test(run, plan_.points, take);
+  }
+
+  /// Runs the command and the check once without the services. If that makes no difference, no point could
+  /// test them. In a sound test this run fails or waits, so it gets only the time of an ordinary run.
+  Status CheckServicesMatter() {
+    RunOptions alone = options_.run;
+    alone.services.clear();
+    alone.timeout = first_run_->took() + 2 * kSecond;
+    const auto count = [](const CrashRun& run) {
+      return std::ranges::count_if(run.calls(), &CallRecord::number);
+    };
+    const auto take = [&](const CrashPoint& /*point*/, const CrashRun& run,
+                          const std::string& folder) {
+      Discard(folder);
+      if (run.code() != 0 || run.setup_exit_code() != 0 || run.exit_code() != 0) {
+        return Status::Ok();
+      }
+      return run.check_exit_code() == 0
+                 ? Status::Usage(
+                       "the test passes without --service too; let the command or --check "
+                       "verify what the service does")
+             : count(run) >= count(*first_run_)
+                 ? Status::Usage(
+                       "no call of --service is a crash point; let the command wait until "
+                       "the service has done its work")
+                 : Status::Ok();
+    };
+    return runner_->Test(alone, {CrashPoint{}}, take);
+  }
+
+  [[nodiscard]] Status ProblemOfServices(const std::string& problem,
+                                         const std::string& folder) const {
+    return Status::Usage(fmt::format("{}\n{}the files of this run are in {}", problem,
+                                     OutputOfServices(options_.run, folder), folder));
   }
 
   /// Returns an error if the whole test must stop.
   [[nodiscard]] Status CheckRun(const CrashRun& run, const std::string& folder) const {
-    if (!run.service_problem().empty()) {
-      return Status::Usage(fmt::format("--service {}\n{}the files of this run are in {}",
-                                       run.service_problem(),
-                                       OutputOfServices(options_.run, folder), folder));
+    if (run.has_service_exited()) {
+      return ProblemOfServices(run.message(), folder);
     }
     if (static_cast<Code>(run.code()) == Code::kUsage) {
       Discard(folder);
@@ -300,10 +336,17 @@ class Crashtest {
       return ProblemWithOutput("--check " + Failure(run.check_exit_code(), " even without a crash"),
                                folder, kCheckOutput, services);
     }
+    if (first_run_ && first_run_->has_killed_service() && run.has_killed_service()) {
+      return ProblemOfServices(
+          fmt::format(
+              "--service did not end within {} s after SIGTERM, and was killed; make it "
+              "handle that signal",
+              static_cast<double>(std::min(kServiceStopTime, options_.run.timeout)) / kSecond),
+          folder);
+    }
     Discard(folder);
     if (first_run_) {
       plan_ = PlanCrashPoints(*first_run_, run, faults_, options_.all_calls);
-      PrintPlan(*std::exchange(first_run_, std::nullopt));
     } else {
       first_run_ = std::move(run);
     }
@@ -431,7 +474,7 @@ class Crashtest {
   std::map<Fault, std::string> untried_;  // With the way to try each.
   std::string root_;                      // Holds one folder for each run.
   std::optional<PointRunner> runner_;
-  std::optional<CrashRun> first_run_;  // Until the second run without a fault has ended.
+  std::optional<CrashRun> first_run_;  // Until the points are planned.
   CrashPlan plan_;
   std::vector<PointReport> reports_;
   text::Json json_ = {{"writes", nullptr},

@@ -48,8 +48,12 @@ CrashRun RunToPoint(const RunOptions& options, const CrashPoint& point, bool is_
     if (tries == kTriesToReachAPoint) {
       // If these runs are equal, and lack a write that neither a conflict nor the timer of a service explains,
       // files have leaked between runs.
+      const bool may_be_timer =
+          !options.services.empty() && std::ranges::any_of(run.calls(), [&point](const auto& call) {
+            return point.Counts(call);
+          });
       if (point.kind != crashtest::WRITE || point.baseline->has_failed_write ||
-          sequences.size() > 1 || !options.services.empty()) {
+          sequences.size() > 1 || may_be_timer) {
         run.set_skipped("the application makes this call only in some runs");
       }
       return run;
@@ -79,14 +83,14 @@ std::string PointRunner::FolderOf(const CrashPoint& point) const {
                            point.number, row.name);
 }
 
-int PointRunner::StartWorker(const CrashPoint& point) const {
+int PointRunner::StartWorker(const RunOptions& options, const CrashPoint& point) const {
   const pid_t parent = ::getpid();
   const pid_t worker = ::fork();
   if (worker == 0) {
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (::getppid() == parent) {
       const std::string folder = FolderOf(point);
-      const std::string result = TestPoint(*options_, point, folder).SerializeAsString();
+      const std::string result = TestPoint(options, point, folder).SerializeAsString();
       std::ofstream(folder + kResultFile) << result;
     }
     ::_exit(0);
@@ -107,7 +111,8 @@ CrashRun PointRunner::TakeResult(const CrashPoint& point) const {
   return run;
 }
 
-Status PointRunner::Test(const std::vector<CrashPoint>& points, const TakeRun& take) {
+Status PointRunner::Test(const RunOptions& options, const std::vector<CrashPoint>& points,
+                         const TakeRun& take) {
   system::Progress progress(system::Progress::Terminal());
   std::map<std::size_t, pid_t> workers;  // By the index of the point.
   std::size_t started = 0;
@@ -127,7 +132,7 @@ Status PointRunner::Test(const std::vector<CrashPoint>& points, const TakeRun& t
       status = take(points[taken], TakeResult(points[taken]), FolderOf(points[taken]));
     }
     while (status.ok() && started < points.size() && workers.size() < jobs_) {
-      if (const pid_t worker = StartWorker(points[started]); worker > 0) {
+      if (const pid_t worker = StartWorker(options, points[started]); worker > 0) {
         workers[started++] = worker;
       } else {
         status = Status::Other("can't start a process: " + storage::ErrnoText(errno));

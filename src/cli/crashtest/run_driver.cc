@@ -30,13 +30,12 @@ bool IsPresent(const std::string& path) { return ::access(path.c_str(), F_OK) ==
 
 }  // namespace
 
-RunDriver::RunDriver(const RunOptions& run_options, const std::string& folder, bool is_baseline)
+RunDriver::RunDriver(const RunOptions& run_options, const std::string& folder)
     : options(run_options),
       log(&run, !options.prefix.empty()),
       cluster(&log),
       application(folder),
-      folder_(folder),
-      is_baseline_(is_baseline) {
+      folder_(folder) {
   std::error_code ignored;
   std::filesystem::remove_all(folder, ignored);
   const std::string files = folder + "/files";
@@ -94,12 +93,12 @@ void RunDriver::Tick() {
   }
   if (const std::optional<int> code = application.TakeServiceExit(); code && status_.ok()) {
     log.AddNote(fmt::format("a service has exited with {}, and is started again", *code));
-    if (is_baseline_) {
-      run.set_service_problem(
-          fmt::format("exited with {} even without a crash; it must run in the foreground until it "
-                      "gets SIGTERM",
-                      *code));
-      status_ = Status::Usage(run.service_problem());
+    if (!may_service_exit) {
+      run.set_has_service_exited(true);
+      status_ =
+          Status::Usage(fmt::format("--service exited with {} even without a crash; it must run in "
+                                    "the foreground until it gets SIGTERM",
+                                    *code));
     }
   }
   if (!status_.ok()) {

@@ -16,8 +16,8 @@ class RunDriver {
  public:
   using Condition = std::function<bool()>;
 
-  /// Replaces `folder`, and starts the cluster. `is_baseline`: the run has no fault, so no service may exit.
-  RunDriver(const RunOptions& options, const std::string& folder, bool is_baseline);
+  /// Replaces `folder`, and starts the cluster.
+  RunDriver(const RunOptions& options, const std::string& folder);
 
   /// Runs the step unless the run has failed, and keeps its failure.
   void Try(const std::function<Status()>& step) { status_ = status_.ok() ? step() : status_; }
@@ -43,14 +43,14 @@ class RunDriver {
   CallLog log;
   TestCluster cluster;
   Application application;
-  bool is_injecting = false;  ///< An --end waits meanwhile.
+  bool is_injecting = false;      ///< An --end waits meanwhile.
+  bool may_service_exit = false;  ///< Otherwise its exit fails the whole test.
 
  private:
   void Tick();
   void TakeMark(bool begins);
 
   const std::string folder_;
-  const bool is_baseline_;
   bool has_end_ = false;
   Status status_;
 };

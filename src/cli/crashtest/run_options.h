@@ -24,5 +24,7 @@ struct RunOptions {
 };
 
 inline constexpr Micros kOutageTime = 6 * kSecond;  ///< etcdctl and cairn give up after 5 s.
+/// How long a service may take to end in a run without a fault. Kubernetes allows a pod as long.
+inline constexpr Micros kServiceStopTime = 30 * kSecond;
 
 }  // namespace cairn::cli
