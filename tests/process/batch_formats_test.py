@@ -82,6 +82,10 @@ class BatchFormats(ProcessTest):
         self.check(text, {"a": "1"}, 2, "the lines before line 2 were executed")
         self.check(text + '{"key":"c","value":"x"}', {"b": "2", "c": "x"})
 
+    def test_wrapped_base64_does_not_pass_for_text(self):
+        self.check(lines([{"key": "a", "value": "ZGV2"}, {"key": "b", "value": "QUFB\nQUFB"}]),
+                   **AMBIGUOUS)
+
     def test_the_wait_for_a_value_that_is_not_base64_is_bounded(self):
         large = [{"key": f"k{i}", "value": "A" * 2**20} for i in range(65)]
         self.check(lines([*large, {"key": "a", "value": "x"}]), **AMBIGUOUS)

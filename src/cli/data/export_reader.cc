@@ -32,6 +32,13 @@ bool IsBase64(const text::Json& field) {
   return field.is_string() && text::FromBase64(field.get_ref<const std::string&>());
 }
 
+/// Other decoders skip line ends, so a wrapped value does not show that an input is text.
+bool MayBeBase64(const text::Json& field) {
+  std::string joined = field.is_string() ? field.get<std::string>() : "";
+  std::erase_if(joined, [](char c) { return c == '\r' || c == '\n'; });
+  return field.is_string() && text::FromBase64(joined);
+}
+
 bool IsConsulEntry(const text::Json& entry) {
   return entry.contains("flags") || entry.contains("namespace") || entry.contains("partition");
 }
@@ -141,7 +148,7 @@ ValueForm ExportReader::FormOf(const text::Json& entry) {
       shared.form = ValueForm::kEtcd;  // An export never omits a value.
     } else {
       shared.is_ambiguous =
-          (value.is_null() || IsBase64(value)) && (!has_revisions || IsBase64(entry.at("key")));
+          (value.is_null() || MayBeBase64(value)) && (!has_revisions || IsBase64(entry.at("key")));
       shared.form = shared.is_ambiguous ? ValueForm::kUnknown : ValueForm::kText;
     }
   }
