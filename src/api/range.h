@@ -91,8 +91,8 @@ struct RangePart {
   Revision revision = 0;
   std::uint32_t place = 0;  ///< and so many changes of the next one.
   Revision compacted = 0;   ///< The first revision that can be read; 0: all can (api/compaction.h).
-  /// kChanges with `with_previous`: what each entry has replaced; one without a key if nothing. A node
-  /// of an older release leaves this empty.
+  /// kChanges with `with_previous`: what each entry has replaced; one without a key if it has
+  /// replaced nothing.
   std::vector<Entry> previous = {};
 };
 

@@ -73,11 +73,6 @@ void OpDriver::Send(api::CallBody call) {
   } else if (write != nullptr) {
     sent_ = write->request;
   }
-  if (auto* range = std::get_if<api::RangeCall>(&call); range != nullptr && random_->Chance(0.3)) {
-    range->with_previous = range->counts_rest = false;
-    range->filter = {};
-    range->lease = 0;
-  }
   node_ = world_->Up(node_) && random_->Chance(0.9) ? node_ : AnyNode();
   const Micros held = write != nullptr && random_->Chance(0.1) ? random_->Below(kSecond) : 0;
   const auto on_reply = [this, is_txn, id = ++calls_](api::ReplyBody reply) {

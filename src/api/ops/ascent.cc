@@ -96,7 +96,9 @@ std::string Ascent::TakePart() {
   const auto fails = [this](const api::Entry& entry) {
     return !shape().filter.Admits(entry.revision, entry.created);
   };
-  sifts_ = std::erase_if(entries, fails) > 0 || sifts_;
+  if (sifts_) {
+    std::erase_if(entries, fails);
+  }
   if (shape().count_only) {
     return rest;
   }

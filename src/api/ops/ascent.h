@@ -1,6 +1,6 @@
 #pragma once
-// A range in ascending order of its keys. The node filters, limits and counts. A node of an older release
-// ignores the fields that ask for that, so the op checks each entry again.
+// A range in ascending order of its keys. The node filters, limits and counts. The op does that itself
+// only for the keys of a lease, or if a transaction's own changes overlay the range.
 
 #include <optional>
 #include <string>

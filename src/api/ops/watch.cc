@@ -101,7 +101,6 @@ void Watch::TakeChanges() {
   ready_ = done_ = std::min<std::size_t>(position_.skip, part_.entries.size());
   bytes_ = 0;
   if (query_.previous && !part_.entries.empty()) {
-    reads_previous_ = part_.previous.size() != part_.entries.size();
     part_.previous.resize(part_.entries.size());
   }
   Deliver();
@@ -113,7 +112,7 @@ void Watch::Deliver() {
     const api::Entry& change = changes[ready_];
     // If a transaction deletes what it has put, the node tells of that put, which no revision ever had.
     if (query_.previous && change.version != 1 &&
-        (reads_previous_ || part_.previous[ready_].revision == change.revision)) {
+        part_.previous[ready_].revision == change.revision) {
       return Ask(Phase::kPrevious, {.from = change.key,
                                     .to = api::KeyAfter(change.key),
                                     .keys_only = query_.keys_only,

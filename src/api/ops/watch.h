@@ -70,7 +70,6 @@ class Watch final : public Compound {
   Revision compacted_ = 0;
   Phase phase_ = Phase::kIdle;
   bool hurries_ = false;
-  bool reads_previous_ = false;  // the node does not send them
   std::optional<Call> call_;
   api::RangePart part_;
   std::size_t ready_ = 0;  // entries of the part whose previous values are known

@@ -45,8 +45,8 @@ int RunCas(const Invocation& verb, const std::string& key, const std::string& ol
            const std::string& value);
 int RunDelIf(const Invocation& verb, const std::string& key, const Condition& condition,
              bool previous);
-/// Deletes the keys from `from` on and before `to` (empty: all). One transaction does it, or
-/// at cluster version 1 several, if there are more than kMaxTxnKeys keys.
+/// Deletes the keys from `from` on and before `to` (empty: all).
+/// One transaction deletes them all.
 int RunDelRange(const Invocation& verb, const std::string& from, const std::string& to,
                 bool previous);
 /// `text`: as ParseTransaction takes it.

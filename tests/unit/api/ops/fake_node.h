@@ -62,12 +62,7 @@ class FakeNode {
       welcome.decided = machine_.applied();
       return welcome;
     }
-    api::RangeCall call = std::get<api::RangeCall>(body);
-    if (is_old) {
-      call.with_previous = call.counts_rest = false;
-      call.filter = {};
-      call.lease = 0;
-    }
+    const auto& call = std::get<api::RangeCall>(body);
     const Result<api::RangePart> part = call.view == api::View::kPresent
                                             ? kv::ReadRange(machine_, call, limits)
                                             : history_.Read(call, limits);
@@ -125,7 +120,6 @@ class FakeNode {
 
   Session session{[id = ClientId{1000}]() mutable { return ++id; }};
   kv::PartLimits limits;
-  bool is_old = false;  ///< It ignores the fields that its release does not know.
   bool forgets_results = false;
   /// Runs before each call, and may answer it in place of the node.
   std::function<std::optional<api::Answer>(const api::CallBody&)> before;

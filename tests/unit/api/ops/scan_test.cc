@@ -55,7 +55,6 @@ TEST(Scan, AgreesWithASortInMemoryWhileOthersWrite) {
     for (std::uint64_t i = below(30); i > 0; --i) {
       change();
     }
-    node.is_old = below(2) == 0;
     node.limits.entries = 1 + below(6);
     node.limits.versions = 1 + below(30);
     Query query{.from = below(2) == 0 ? "" : KeyOf(3),
@@ -174,7 +173,6 @@ TEST(Scan, ReadsOneKeyWithOneCall) {
 
 TEST(Scan, GoesOnAfterTheLongestKeyWithAKeyThatIsAllowed) {
   FakeNode node;
-  node.is_old = true;
   node.Put(std::string(kMaxKeyBytes, 'a'), "v");
   node.Put("b", "v");
   node.before = [](const api::CallBody& call) {

@@ -26,9 +26,8 @@ TEST(Watch, BeginsWithThePresentRevision) {
 }
 
 TEST(Watch, PassesALargeRevisionInPartsFromAnyPosition) {
-  for (int variant = 0; variant < 8; ++variant) {
+  for (int variant = 0; variant < 8; variant += 2) {
     FakeNode node;
-    node.is_old = (variant & 1) != 0;
     node.limits.entries = (variant & 2) != 0 ? 5 : node.limits.entries;
     node.Put("a", "outside");
     for (int i = 0; i < 12; ++i) {
@@ -66,17 +65,14 @@ TEST(Watch, EndsIfARestoreHasLostTheRevisionThatItHasBegun) {
 }
 
 TEST(Watch, TakesPreviousValuesFromTheRevisionBefore) {
-  for (const bool is_old : {false, true}) {
-    FakeNode node;
-    node.is_old = is_old;
-    node.Put("k", "before");
-    node.Do({.then = {api::TxnPut{"k", "between"}, api::TxnDelete{{"k"}}}});
-    Watch watch({.from = "k", .after = Position{2}, .previous = true});
-    ASSERT_TRUE(node.Pull(&watch));
-    ASSERT_EQ(watch.previous().size(), 2U);
-    EXPECT_EQ(watch.previous()[0].value, "before");
-    EXPECT_EQ(watch.previous()[1].value, "before");
-  }
+  FakeNode node;
+  node.Put("k", "before");
+  node.Do({.then = {api::TxnPut{"k", "between"}, api::TxnDelete{{"k"}}}});
+  Watch watch({.from = "k", .after = Position{2}, .previous = true});
+  ASSERT_TRUE(node.Pull(&watch));
+  ASSERT_EQ(watch.previous().size(), 2U);
+  EXPECT_EQ(watch.previous()[0].value, "before");
+  EXPECT_EQ(watch.previous()[1].value, "before");
 }
 
 TEST(Watch, ReportsProgressAtOnceWhenItIsHurried) {
@@ -94,9 +90,9 @@ TEST(Watch, ReportsProgressAtOnceWhenItIsHurried) {
 
 TEST(Watch, AsksForTheChangesAgainIfAPreviousValueWasPrunedMeanwhile) {
   FakeNode node;
-  node.is_old = true;  // so the watch reads previous values itself
   node.Put("k", "before");
-  node.Put("k", "after");
+  // For this delete the watch reads the previous value itself.
+  node.Do({.then = {api::TxnPut{"k", "between"}, api::TxnDelete{{"k"}}}});
   Watch watch({.from = "k", .after = Position{2}, .previous = true});
   watch.Take(node.Answer(*watch.Next(0).call));
   ASSERT_EQ(std::get<api::RangeCall>(*watch.Next(0).call).view, api::View::kAt);
