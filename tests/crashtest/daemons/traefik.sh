@@ -1,0 +1,12 @@
+#!/bin/sh
+# Traefik must follow a change of a route. The arguments are options of `cairn crashtest`.
+# The bug, with --endpoints 3: Traefik's watch does not require a leader, so it stays open and quiet
+# at a node that is cut off.
+# shellcheck disable=SC2016  # Each run expands its own variables.
+exec cairn crashtest "$@" \
+  --setup 'etcdctl put traefik/http/routers/app/service ping@internal; etcdctl put traefik/http/routers/app/rule "Path(\"/old\")"' \
+  --service 'traefik --global.checknewversion=false --global.sendanonymoususage=false --ping.manualrouting --entrypoints.web.address=127.0.0.1:$CAIRN_PORT_1 --providers.etcd.endpoints=$(echo $ETCDCTL_ENDPOINTS | sed s,http://,,g)' \
+  -- sh -ec 'await() { curl -fsS --retry 30 --retry-delay 1 --retry-all-errors 127.0.0.1:$CAIRN_PORT_1/$1; }
+    await old
+    until etcdctl --command-timeout 1s put traefik/http/routers/app/rule "Path(\"/new\")"; do sleep 0.2; done
+    await new'
