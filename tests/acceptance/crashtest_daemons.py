@@ -6,10 +6,12 @@ packages: curl etcd-client nodejs patroni postgresql python3-etcd
 """
 
 import argparse
+import compileall
 import contextlib
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -29,17 +31,26 @@ USER = {} if os.getuid() else {"user": NOBODY.pw_uid, "group": NOBODY.pw_gid, "e
 
 
 class Trial(typing.NamedTuple):
+    """The patterns are regular expressions to search for in "RESULT: FAULT at CALL"."""
+
     daemon: str
     options: tuple = ()
     version: str = ""
-    failing_faults: frozenset = frozenset()
+    must_fail: tuple = ()
+    may_fail: tuple = ()
 
 
 TRIALS = {
     "traefik": Trial("traefik"),
-    "traefik-3-endpoints": Trial("traefik", ("--endpoints", "3"), failing_faults={"outage"}),
-    "moleculer-old": Trial("moleculer", version="0.14.13", failing_faults={"lease"}),
-    "moleculer-new": Trial("moleculer", version="0.14.35"),
+    # The put exposes the quiet watch. After an outage at another call, each retry may also send one
+    # of its three calls to the lost endpoint, and so never succeed.
+    "traefik-3-endpoints": Trial("traefik", ("--endpoints", "3"), must_fail=("outage at put",),
+                                 may_fail=("outage",)),
+    "moleculer-old": Trial("moleculer", ("--faults", "lease"), "0.14.13",
+                           must_fail=("failed: lease",)),
+    # This version replaces a lost lease, but does not repeat a failed put of its list of services.
+    "moleculer-new": Trial("moleculer", version="0.14.35",
+                           may_fail=("(before|outage) at put .*/info/",)),
     "patroni": Trial("patroni"),
 }
 
@@ -72,6 +83,7 @@ def prepare(trial, folder):
         subprocess.run(["npm", "install", "--silent", "--ignore-scripts", "--prefix", folder,
                         f"moleculer@{trial.version}", "etcd3@1.1.2"], check=True)
     else:
+        compileall.compile_dir(folder / "patroni", quiet=2)  # Patroni starts hundreds of times.
         environment["PATH"] = f"{postgres_binaries(folder)}:{environment['PATH']}"
         environment["PGTEMPLATE"] = folder / "template"
         subprocess.run(["initdb", "--username=postgres", "--auth=trust", "--locale=C", "--no-sync",
@@ -99,7 +111,8 @@ def is_judged_correctly(name, jobs):
                           env=environment, cwd=folder, stdout=subprocess.PIPE, check=False, **USER)
     report = json.loads(done.stdout or "{}")
     points = report.get("points", [])
-    failed = [point for point in points if point["result"] not in ("passed", "skipped")]
+    failed = [f"{point['result']}: {point['crash']} at {point['request']}" for point in points
+              if point["result"] not in ("passed", "skipped")]
     print(f"{name}: {len(points)} points, {report.get('injected', 0)} injected,",
           f"{len(failed)} failed, {(time.monotonic() - start) / 60:.1f} minutes",
           f"at load {os.getloadavg()[1]:.1f}")
@@ -107,15 +120,20 @@ def is_judged_correctly(name, jobs):
         if point["result"] != "passed":
             print(f"  {point['result']}: {point['crash']} at {point['request']}",
                   point.get("reason", ""))
-    found = (done.returncode, {point["crash"] for point in failed}, processes_under(folder))
-    expected = (3 if trial.failing_faults else 0, trial.failing_faults, [])
-    if found == expected:
-        shutil.rmtree(folder)
+    problems = [f"'{point}' is no known bug" for point in failed
+                if not any(re.search(known, point) for known in trial.must_fail + trial.may_fail)]
+    problems += [f"no point matches '{known}'" for known in trial.must_fail
+                 if not any(re.search(known, point) for point in failed)]
+    if done.returncode != (3 if failed else 0):
+        problems.append(f"the exit code is {done.returncode}")
+    if remaining := processes_under(folder):
+        problems.append(f"the processes {remaining} still run")
+    if problems:
+        print(f"WRONG: {'; '.join(problems)}. The logs are in {folder}.")
     else:
-        print(f"WRONG: exit code, failing faults and remaining processes are {found},",
-              f"expected {expected}. The logs are in {folder}.")
+        shutil.rmtree(folder)
     sys.stdout.flush()
-    return found == expected
+    return not problems
 
 
 def main():

@@ -3,7 +3,7 @@
 PATRONI_CONFIGURATION="
 scope: demo
 name: $1
-etcd3: {hosts: '$(echo "$ETCDCTL_ENDPOINTS" | sed 's|http://||g')'}
+etcd3: {hosts: '$CAIRN_ETCD_HOSTS'}
 restapi: {listen: '127.0.0.1:$2', connect_address: '127.0.0.1:$2'}
 postgresql:
   listen: 127.0.0.1:$3

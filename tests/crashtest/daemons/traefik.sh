@@ -5,8 +5,8 @@
 # shellcheck disable=SC2016  # Each run expands its own variables.
 exec cairn crashtest "$@" \
   --setup 'etcdctl put traefik/http/routers/app/service ping@internal; etcdctl put traefik/http/routers/app/rule "Path(\"/old\")"' \
-  --service 'traefik --global.checknewversion=false --global.sendanonymoususage=false --ping.manualrouting --entrypoints.web.address=127.0.0.1:$CAIRN_PORT_1 --providers.etcd.endpoints=$(echo $ETCDCTL_ENDPOINTS | sed s,http://,,g)' \
-  -- sh -ec 'await() { curl -fsS --retry 30 --retry-delay 1 --retry-all-errors 127.0.0.1:$CAIRN_PORT_1/$1; }
+  --service 'traefik --global.checknewversion=false --global.sendanonymoususage=false --ping.manualrouting --entrypoints.web.address=127.0.0.1:$CAIRN_PORT_1 --providers.etcd.endpoints=$CAIRN_ETCD_HOSTS' \
+  -- sh -ec 'await() { until curl -fs 127.0.0.1:$CAIRN_PORT_1/$1; do sleep 1; done; }
     await old
     until etcdctl --command-timeout 1s put traefik/http/routers/app/rule "Path(\"/new\")"; do sleep 0.2; done
     await new'
