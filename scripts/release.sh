@@ -93,7 +93,7 @@ for file in tests/acceptance/*.py; do
         part optional "acceptance-debian-${option#*=}" "scripts/acceptance.sh debian $option"
       done
       ;;
-    arm64 | container | newest | private)
+    arm64 | container | crashtest_daemons | newest | private)
       part optional "acceptance-$name" "scripts/acceptance.sh $name"
       ;;
     *) part shared "acceptance-$name" "scripts/acceptance.sh $name" ;;

@@ -5,6 +5,7 @@ scope: demo
 name: $1
 etcd3: {hosts: '$CAIRN_ETCD_HOSTS'}
 restapi: {listen: '127.0.0.1:$2', connect_address: '127.0.0.1:$2'}
+watchdog: {mode: 'off'}
 postgresql:
   listen: 127.0.0.1:$3
   connect_address: 127.0.0.1:$3
