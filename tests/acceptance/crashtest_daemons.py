@@ -48,8 +48,9 @@ TRIALS = {
                                  may_fail=("outage",)),
     "moleculer-old": Trial("moleculer", ("--faults", "lease"), "0.14.13",
                            must_fail=("failed: lease",)),
-    # This version replaces a lost lease, but does not repeat a failed put of its list of services.
-    "moleculer-new": Trial("moleculer", version="0.14.35",
+    "moleculer-new": Trial("moleculer", ("--faults", "lease"), "0.14.35"),
+    # The new version replaces a lost lease, but does not repeat a failed put of its services.
+    "moleculer-all": Trial("moleculer", version="0.14.35",
                            may_fail=("(before|outage) at put .*/info/",)),
     "patroni": Trial("patroni"),
 }
