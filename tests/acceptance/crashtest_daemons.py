@@ -52,7 +52,7 @@ TRIALS = {
     # The new version replaces a lost lease, but does not repeat a failed put of its services.
     "moleculer-all": Trial("moleculer", version="0.14.35",
                            may_fail=("(before|outage) at put .*/info/",)),
-    "patroni": Trial("patroni"),
+    "patroni": Trial("patroni", ("--timeout", "180s")),
 }
 
 

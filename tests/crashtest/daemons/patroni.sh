@@ -4,7 +4,7 @@
 # the path, and with PGTEMPLATE naming a directory from `initdb --username postgres`.
 # shellcheck disable=SC2016  # Each run expands its own variables.
 cd "$(dirname "$0")" || exit
-exec cairn crashtest --timeout 180s "$@" \
+exec cairn crashtest "$@" \
   --setup 'cp -a "$PGTEMPLATE" "$CAIRN_RUN_DIR/pg1"; etcdctl put /service/demo/config "{ \"ttl\": 20, \"loop_wait\": 2, \"retry_timeout\": 5, \"postgresql\": { \"use_pg_rewind\": true } }"' \
   --service './patroni_member.sh pg1 $CAIRN_PORT_1 $CAIRN_PORT_3' --service './patroni_member.sh pg2 $CAIRN_PORT_2 $CAIRN_PORT_4' \
   --check '{ curl -fs 127.0.0.1:$CAIRN_PORT_1/leader || curl -fs 127.0.0.1:$CAIRN_PORT_2/leader; } | grep "pg[12][^}]*streaming"' \
