@@ -126,7 +126,7 @@ def is_judged_correctly(name, jobs):
     problems += [f"no point matches '{known}'" for known in trial.must_fail
                  if not any(re.search(known, point) for point in failed)]
     if done.returncode != (3 if failed else 0):
-        problems.append(f"the exit code is {done.returncode}")
+        problems.append(f"the exit code is {done.returncode}, after {done.stdout[-1000:]}")
     if remaining := processes_under(folder):
         problems.append(f"the processes {remaining} still run")
     if problems:

@@ -2,6 +2,7 @@
 # After a switchover, Patroni must have one primary and a replica that streams from it. The arguments
 # are options of `cairn crashtest`. Run this as a user other than root, with Patroni and PostgreSQL on
 # the path, and with PGTEMPLATE naming a directory from `initdb --username postgres`.
+# The last pause lets the demotion finish: a SIGTERM before its end can hang Patroni.
 # shellcheck disable=SC2016  # Each run expands its own variables.
 cd "$(dirname "$0")" || exit
 exec cairn crashtest "$@" \
@@ -11,4 +12,4 @@ exec cairn crashtest "$@" \
   -- sh -ec 'streams() { curl -fs 127.0.0.1:$1/leader | grep -q "pg[12][^}]*streaming"; }
     until curl -fs 127.0.0.1:$CAIRN_PORT_2/replica && streams $CAIRN_PORT_1; do sleep 1; done; cairn crashtest --begin
     until streams $CAIRN_PORT_2; do curl -s 127.0.0.1:$CAIRN_PORT_1/switchover -d "{ \"leader\": \"pg1\", \"candidate\": \"pg2\" }" || true; sleep 1; done
-    until curl -fs 127.0.0.1:$CAIRN_PORT_1/replica || streams $CAIRN_PORT_1; do sleep 1; done'
+    until curl -fs 127.0.0.1:$CAIRN_PORT_1/replica || streams $CAIRN_PORT_1; do sleep 1; done; sleep 3'
