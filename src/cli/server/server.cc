@@ -447,6 +447,15 @@ void Depart(node::Node* node, Signals& signals) {
   }
 }
 
+void WarnOfClusterVersion(const ServerCommand& command) {
+  if (command.cluster_version < kFloorVersion) {
+    spdlog::warn(
+        "--cluster-version and CAIRN_CLUSTER_VERSION have no effect, because this release runs "
+        "every cluster at version {}: remove the setting",
+        kFloorVersion);
+  }
+}
+
 }  // namespace
 
 int RunServer(const ServerCommand& command) {
@@ -468,12 +477,7 @@ int RunServer(const ServerCommand& command) {
   style.always_emphasizes =
       std::getenv(kDevPort) != nullptr;  // `cairn dev` reads the log from a pipe.
   BeginLog(command.id, style);
-  if (command.cluster_version < kFloorVersion) {
-    spdlog::warn(
-        "--cluster-version and CAIRN_CLUSTER_VERSION have no effect, because this release runs "
-        "every cluster at version {}: remove the setting",
-        kFloorVersion);
-  }
+  WarnOfClusterVersion(command);
   if (!command.archive.empty()) {
     if (const Status writable = node::CheckArchive(command.archive); !writable.ok()) {
       return Complain(writable);

@@ -114,9 +114,13 @@ bool IsPlainOperation(std::string_view name, std::size_t arguments) {
 
 /// Returns N for the line `get KEY --stale --node N`, and 0 for all other lines.
 NodeId NodeOfStaleGet(std::string_view name, const std::vector<std::string>& arguments) {
-  return name == "get" && arguments.size() == 4 && arguments[1] == "--stale" &&
-                 arguments[2] == "--node"
-             ? static_cast<NodeId>(terminal::ParseNumber(arguments[3], kMaxNodes).value_or(0))
+  if (name != "get" || arguments.size() != 4) {
+    return 0;
+  }
+  const std::size_t node = arguments[1] == "--stale" ? 2 : 1;
+  return arguments[node] == "--node" && arguments[node == 2 ? 1 : 3] == "--stale"
+             ? static_cast<NodeId>(
+                   terminal::ParseNumber(arguments[node + 1], kMaxNodes).value_or(0))
              : 0;
 }
 

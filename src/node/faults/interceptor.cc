@@ -121,28 +121,28 @@ bool Interceptor::Admit(const door::InboundCall& call) {
   refused.set_has_failed(true);
   refused.set_port(static_cast<std::uint32_t>(call.address.port));
   recorder_.Report(&refused);
-  Doors::Reply(call.address, api::FaultDone{});
+  ClientFaults::Reply(call.address, api::FaultDone{});
   return false;
 }
 
 void Interceptor::Intercept(const door::ReturnAddress& from, const std::string& encoded) {
   Plan plan;
   if (!plan.ParseFromString(encoded)) {
-    return Doors::Reply(from, api::AnswerOf(Status::Usage("the interception is malformed")));
+    return ClientFaults::Reply(from, api::AnswerOf(Status::Usage("the interception is malformed")));
   }
   test_connection_ = from.connection;
   cut_off_revision_ = plan_.cut_off_ports() == 0 ? machine_->revision() : cut_off_revision_;
   plan_ = std::move(plan);
   SetFacts(facts_);
   std::vector<door::ReturnAddress> interrupted;
-  Doors::ListInterrupted(&interrupted);
+  ListInterrupted(&interrupted);
   interrupted_.clear();
   std::ranges::transform(interrupted, std::inserter(interrupted_, interrupted_.end()), IdOf);
   released_.swap(held_);  // Next takes a new call, such as this one, only if `released_` is empty.
   SettleHeldReply();
   crashtest::InterceptedCalls calls = recorder_.RecordsAfter(plan_.received());
   calls.set_watch_ports(WatchPorts());
-  Doors::Reply(from, api::FaultDone{.words = {}, .calls = calls.SerializeAsString()});
+  ClientFaults::Reply(from, api::FaultDone{.words = {}, .calls = calls.SerializeAsString()});
 }
 
 void Interceptor::SettleHeldReply() {
@@ -160,7 +160,7 @@ void Interceptor::SettleHeldReply() {
     record.set_took(system::MonotonicNow() - record.time());
     recorder_.Report(&record);
   }
-  Doors::Reply(to, body);
+  ClientFaults::Reply(to, body);
   held_reply_.reset();
 }
 

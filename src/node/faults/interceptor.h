@@ -22,7 +22,9 @@ class Interceptor final : public ClientFaults {
   Interceptor(std::vector<std::unique_ptr<Door>> doors, const kv::StateMachine* machine,
               kv::History::ReadBlock read_block);
 
-  [[nodiscard]] bool MayReceive() override { return !released_.empty() || Doors::MayReceive(); }
+  [[nodiscard]] bool MayReceive() override {
+    return !released_.empty() || ClientFaults::MayReceive();
+  }
   std::optional<door::InboundCall> Next() override;
   void Reply(const door::ReturnAddress& to, const api::ReplyBody& body) override;
   void ReplyWithRange(const door::ReturnAddress& to, api::RangePart&& part) override {
