@@ -112,7 +112,7 @@ bool IsPlainOperation(std::string_view name, std::size_t arguments) {
   return std::ranges::count(kForms, std::pair(name, arguments)) > 0;
 }
 
-/// Returns N for the line `get KEY --stale --node N`, and 0 for all other lines.
+/// Returns N for the line `get KEY --stale --node N` with its options in any order, and 0 for all other lines.
 NodeId NodeOfStaleGet(std::string_view name, const std::vector<std::string>& arguments) {
   if (name != "get" || arguments.size() != 4) {
     return 0;

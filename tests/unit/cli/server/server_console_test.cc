@@ -120,12 +120,12 @@ TEST_F(ConsoleTest, LongAnswersComeInPagesThatMissNothing) {
   const std::string chain = Say("printBlockchain");
   EXPECT_GE(pages_, 3);
   EXPECT_EQ(Count(chain, "put \"key"), 199U * 8);
-  EXPECT_TRUE(Contains(chain, "202 blocks, all decided\n"));
+  EXPECT_TRUE(Contains(chain, "203 blocks, all decided\n"));
 
   const std::string store = Say("printKVStore");
   EXPECT_GE(pages_, 3);
   EXPECT_EQ(Count(store, " = \"v\"\n"), 199U * 8);
-  EXPECT_TRUE(Contains(store, "1592 keys at slot 201\n"));
+  EXPECT_TRUE(Contains(store, "1592 keys at slot 202\n"));
   std::vector<std::string> lines;
   for (std::size_t at = 0; at < store.size(); at = store.find('\n', at) + 1) {
     lines.push_back(store.substr(at, store.find('\n', at) - at));

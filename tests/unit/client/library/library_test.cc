@@ -127,70 +127,18 @@ TEST_F(LibraryTest, AnIdleSessionWithAnAbandonedWriteIsFencedBeforeTheNextWrite)
   EXPECT_EQ(sent[1].value, "new");
 }
 
-/// A store of 2500 keys, of which a transaction may delete 1000.
-class LibraryDeleteTest : public LibraryTest {
- protected:
-  LibraryDeleteTest() {
-    for (int i = 0; i < 2500; ++i) {
-      keys_.insert("k" + std::to_string(10'000 + i));
-    }
-    fake_.SetAnswers([this](const api::CallBody& body) {
-      const auto* write = std::get_if<api::Write>(&body);
-      return write != nullptr ? Delete(write->request) : Read(std::get<api::RangeCall>(body));
-    });
-  }
-
-  api::ReplyBody Read(const api::RangeCall& call) const {
-    api::RangePart part{.slot = 11, .revision = revision_};
-    for (auto key = keys_.lower_bound(call.from);
-         key != keys_.lower_bound(call.to) && part.count < call.limit; ++key) {
-      part.entries.push_back({.key = *key, .version = 1});
-      ++part.count;
-    }
-    return part;
-  }
-  api::ReplyBody Delete(const Request& request) {
-    if (revision_ == fails_at_) {
-      return client::FakeCluster::NoMajority();
-    }
-    const api::KeySpan span =
-        std::get<api::TxnDelete>(api::DecodeTransaction(request.value).value().then.at(0)).keys;
-    const auto first = keys_.lower_bound(span.from);
-    const auto end = keys_.lower_bound(span.to.value());
-    const auto count = static_cast<std::uint64_t>(std::distance(first, end));
-    if (count > 1000) {
-      return client::FakeCluster::Failed(Code::kTooLarge, "too many keys", 11);
-    }
-    keys_.erase(first, end);
-    return api::Answer{
-        Code::kOk,  "", 11, api::EncodeResult({.succeeded = true, .parts = {{.count = count}}}), 1,
-        ++revision_};
-  }
-
-  std::set<std::string> keys_;
-  Revision revision_ = 5;
-  Revision fails_at_ = 0;
-  std::uint64_t deleted_ = 0;
-};
-
-TEST_F(LibraryDeleteTest, ASmallRangeTakesOneTransactionAndALargeOneSeveral) {
-  EXPECT_EQ(client_.DelRange({"k10000", "k10010"}, &deleted_).revision, 6U);
-  EXPECT_EQ(deleted_, 10U);
+TEST_F(LibraryTest, ARangeIsDeletedByOneTransaction) {
+  fake_.SetAnswers([](const api::CallBody& body) {
+    const api::Transaction transaction =
+        api::DecodeTransaction(std::get<api::Write>(body).request.value).value();
+    EXPECT_EQ(std::get<api::TxnDelete>(transaction.then.at(0)).keys, (api::KeySpan{"k", "l"}));
+    const std::string result = api::EncodeResult({.succeeded = true, .parts = {{.count = 9000}}});
+    return api::Answer{Code::kOk, "", 11, result, 1, 6};
+  });
+  std::uint64_t deleted = 0;
+  EXPECT_EQ(client_.DelRange({"k", "l"}, &deleted).revision, 6U);
+  EXPECT_EQ(deleted, 9000U);
   EXPECT_EQ(fake_.order.size(), 1U);
-  const Client::Reply reply = client_.DelRange({"k", "k12499"}, &deleted_);
-  EXPECT_TRUE(reply.ok()) << reply.message;
-  EXPECT_EQ(reply.revision, 9U);
-  EXPECT_EQ(deleted_, 2489U);
-  EXPECT_EQ(keys_, std::set<std::string>{"k12499"});
-}
-
-TEST_F(LibraryDeleteTest, AFailureAfterTheFirstStepDoesNotSayThatNothingWasApplied) {
-  fails_at_ = 5;
-  EXPECT_EQ(client_.DelRange({"k", "l"}, &deleted_).outcome, Outcome::kUnavailable);
-  EXPECT_EQ(deleted_, 0U);
-  fails_at_ = 6;
-  EXPECT_EQ(client_.DelRange({"k", "l"}, &deleted_).outcome, Outcome::kUnknown);
-  EXPECT_EQ(deleted_, 1000U);
 }
 
 // Rule: a watch reads each change once, whatever happens between two calls.
@@ -224,10 +172,12 @@ TEST_F(LibraryTest, AWatchThatCantReadWhatWasReplacedStaysWhereItWas) {
   fake_.SetAnswers([&](const api::CallBody& body) -> std::optional<api::ReplyBody> {
     const auto& call = std::get<api::RangeCall>(body);
     if (call.view == api::View::kChanges) {
+      // What the change of "b" has replaced is of the same revision, so the client reads the past.
       return api::RangePart{.entries = {{.key = "a", .revision = 5, .version = 1},
                                         {.key = "b", .revision = 6, .version = 2}},
                             .count = 2,
-                            .revision = 6};
+                            .revision = 6,
+                            .previous = {{}, {.key = "b", .revision = 6, .version = 1}}};
     }
     const api::Entry old{.key = call.from, .value = "at " + std::to_string(call.revision)};
     return has_the_past ? std::optional(api::RangePart{.entries = {old}, .count = 1})

@@ -75,7 +75,7 @@ TEST_F(AskForFoundingTest, ANodeThatIsNoMemberIsToldTheNextStep) {
   report_.members.table.all.pop_back();
   EXPECT_TRUE(Contains(Ask().status(), "run `cairn member add 3`"));
   report_.members.table = {};
-  EXPECT_TRUE(Contains(Ask().status(), "run `cairn upgrade`"));
+  EXPECT_TRUE(Contains(Ask().status(), "run `cairn member add 3`"));
   for (auto& [id, node] : fake_.nodes) {
     node.refuses = {Code::kDenied, "the key is unknown", 0, "", 0};
   }

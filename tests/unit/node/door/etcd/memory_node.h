@@ -62,9 +62,13 @@ class MemoryNode {
   }
   api::ReplyBody Serve(const api::StatusCall& /*call*/) { return ReportForTests(); }
   api::ReplyBody Serve(const api::Write& write) {
+    std::vector<Request> requests = {write.request};
+    if (machine_.applied() == 0) {
+      requests.insert(requests.begin(), VersionRequest(kFloorVersion));
+    }
     const BlockPtr block = chain::Seal(machine_.applied() + 1, machine_.applied_hash(),
-                                       1000 + machine_.applied(), {write.request});
-    const kv::Outcome outcome = machine_.Apply(*block).front();
+                                       1000 + machine_.applied(), std::move(requests));
+    const kv::Outcome outcome = machine_.Apply(*block).back();
     index_.Add(*block, machine_);
     chain_.push_back(block);
     return api::Answer{.code = outcome.code,
