@@ -88,8 +88,8 @@ foreach(first RANGE 1 400 100)
 endforeach()
 # About one seed in 300 replaces a lost block by a later base. If a change of timing moves that
 # situation, find another seed for it in the report of build/cairn-sim.
-schedule_seeds(400142 1)
-schedule_seeds(571 1)  # A node gives up its ledger before the replay.
+schedule_seeds(8000228 1)
+schedule_seeds(8000217 1)  # A node gives up its ledger before the replay.
 schedule_seeds(47597361110891 1)  # A restarted follower asks a stalled leader for the ages of leases.
 schedule(check.situations full COMMAND ${python} tests/sim/check_situations.py ${seed_reports}
          PROPERTIES FIXTURES_REQUIRED seed_reports)
