@@ -405,7 +405,7 @@ class CrashtestServices(CrashtestCase):
                 --listen-client-urls=$url --listen-peer-urls=http://localhost:0 &
             until curl -sf $url/health; do sleep 0.1; done
             "$TEST_ASSET_ETCD" --listen-client-urls=$url ||
-                grep "another envtest" "$CAIRN_RUN_DIR/../output.log"
+                grep -q "another envtest" "$CAIRN_RUN_DIR/../output.log"
             until etcdctl --endpoints $url put k v; do sleep 0.1; done; kill $!""")
 
 
