@@ -45,6 +45,9 @@ void StateComparison::OnApplied(const Block& block, std::span<const kv::Outcome>
     const std::uint64_t value =
         kv::DigestOutcomes(newest.digest.value, outcomes, core_.machine->last_effects());
     newest = {block.slot(), {TagOfBlock(block.hash), value}};
+  } else if (hashing_ || hashed_.state.slot != 0) {
+    // This node has started within that second, so only a further round can cover the block.
+    Request();
   }
 }
 
