@@ -1,6 +1,7 @@
 #include "sim/tenant.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace cairn::sim {
 
@@ -182,7 +183,8 @@ std::optional<std::string> EndsInTime(World* world, const Terms& terms) {
   }
   Micros latest = world->now() + kSeconds * kSecond + kSecond / 2;
   std::optional<std::string> breach;
-  for (int elections = 0; !breach && !world->failure(); ++elections) {
+  NodeId leader = 0;
+  for (int elections = 0; !breach && !world->failure();) {
     const std::string after = " after " + std::to_string(elections) + " elections";
     if (world->RunUntil([&] { return tenant.Ended(); },
                         std::min(kTerm, latest - std::min(latest, world->now())))) {
@@ -192,7 +194,15 @@ std::optional<std::string> EndsInTime(World* world, const Terms& terms) {
       breach = "a lease outlives its time and the time without a leader" + after;
       break;
     }
-    const NodeId leader = NewestLeader(*world);
+    // A terminated leader with a waiting write may stop only now. It must learn the ages again before the
+    // next leader falls (L6).
+    if (const NodeId last = std::exchange(leader, 0);
+        !terms.returns_late && last != 0 && !world->Up(last)) {
+      BringBack(world);
+      continue;
+    }
+    ++elections;
+    leader = NewestLeader(*world);
     const Micros fell = world->now();
     BringBack(world);
     if (leader != 0) {
