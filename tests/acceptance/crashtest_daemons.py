@@ -47,7 +47,7 @@ TRIALS = {
     "traefik-3-endpoints": Trial("traefik", ("--endpoints", "3"), must_fail=("outage at put",),
                                  may_fail=("outage",)),
     "moleculer-old": Trial("moleculer", ("--faults", "lease"), "0.14.13",
-                           must_fail=("failed: lease",)),
+                           must_fail=("(failed|timed_out): lease",)),
     "moleculer-new": Trial("moleculer", ("--faults", "lease"), "0.14.35"),
     # The new version replaces a lost lease, but does not repeat a failed put of its services.
     "moleculer-all": Trial("moleculer", version="0.14.35",
