@@ -180,8 +180,13 @@ rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers, std::stri
     }
     const Overlay::Entry* const top = active.IsAt(*key) ? active.at() : nullptr;
     const Overlay::Entry* const middle = frozen.IsAt(*key) ? frozen.at() : nullptr;
-    const std::optional<std::string> value =
-        Merged(in_written ? std::optional(written.value()) : std::nullopt, middle, top);
+    const Overlay::Entry* const newest = top != nullptr ? top : middle;
+    const std::optional<std::string> merged =
+        newest->merges()
+            ? Merged(in_written ? std::optional(written.value()) : std::nullopt, middle, top)
+            : std::nullopt;
+    const std::optional<std::string_view> value =
+        merged ? std::optional<std::string_view>(*merged) : newest->value();
     if (value && !visit(*key, *value)) {
       return rocksdb::Status::OK();
     }

@@ -133,13 +133,15 @@ Overlay::Entry* Overlay::EntryFor(std::string_view key, std::size_t hash, std::s
     --shard.room;
     places[at] = {hash, NewEntry(key, value_bytes + spare)};
     unsorted_.push_back(places[at].entry);
-  } else if (const Entry* const old = places[at].entry; old->marks_ != marks_) {
+  } else if (Entry* const old = places[at].entry; old->marks_ != marks_) {
+    old->is_replaced_ = true;
     places[at].entry = NewEntry(key, value_bytes + spare);
     before_.emplace(places[at].entry, old);
     held_bytes_ += kBeforeBytes;
   } else if (old->room_ < value_bytes) {
     // The value has grown and may grow again, as a session does. The old bytes are freed only with
     // the overlay. A cached separate record grows only once, when its value is loaded.
+    old->is_replaced_ = true;
     places[at].entry =
         NewEntry(key, value_bytes + std::min<std::size_t>(value_bytes / 2, old->room_));
     if (auto before = before_.extract(old)) {
@@ -344,7 +346,7 @@ const Overlay::Entry* Overlay::Cursor::First() const {
 /// Finds the entry where the cursor stands, or the next one that was there at the mark.
 void Overlay::Cursor::Look() {
   for (at_ = nullptr; const Entry* const first = First(); Drop()) {
-    at_ = overlay_->AtMark(overlay_->Find(first->key()), mark_);
+    at_ = overlay_->AtMark(first->is_replaced_ ? overlay_->Find(first->key()) : first, mark_);
     if (at_ != nullptr) {
       return;
     }

@@ -61,6 +61,7 @@ class Overlay {
     Mark marks_ = 0;          // At its last change.
     bool erased_ = false;
     bool merges_ = false;
+    bool is_replaced_ = false;  // A newer entry has the key.
   };
 
   /// `sorts`: somebody will probably walk it.
