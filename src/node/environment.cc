@@ -2,6 +2,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/common/check.h"
@@ -27,14 +28,31 @@ Result<BlockPtr> DiskStorage::ReadBlock(Slot slot) {
                                          : durable_->ledger->Read(slot);
 }
 
+std::string_view DiskStorage::EncodedBlock(Slot slot) {
+  constexpr std::size_t kKeptBlocks = 4;
+  const auto kept = std::ranges::find(last_read_, slot, &std::pair<Slot, std::string>::first);
+  if (kept != last_read_.end()) {
+    return kept->second;
+  }
+  Result<std::string> encoded = durable_->ledger->ReadUnverified(slot);
+  if (!encoded.ok()) {
+    return {};
+  }
+  if (last_read_.size() == kKeptBlocks) {
+    last_read_.pop_front();
+  }
+  return last_read_.emplace_back(slot, std::move(encoded).value()).second;
+}
+
 // The cost depends on the size of the block and on whether it is cached, so it is measured. If the read fails,
 // the history finds a wrong checksum and reads the whole block, which reports the damage.
 std::size_t DiskStorage::ReadBlockBytes(Slot slot, std::size_t offset, std::span<char> bytes) {
   const Micros began = system::MonotonicNow();
-  if (const BlockPtr recent = recent_(slot); recent == nullptr) {
-    (void)durable_->ledger->ReadPart(slot, offset, bytes);
-  } else if (offset < recent->encoded.size()) {
-    recent->encoded.copy(bytes.data(), bytes.size(), offset);
+  const BlockPtr recent = recent_(slot);
+  const std::string_view encoded =
+      recent != nullptr ? std::string_view(recent->encoded) : EncodedBlock(slot);
+  if (offset < encoded.size()) {
+    encoded.copy(bytes.data(), bytes.size(), offset);
   }
   return (1 + system::MonotonicNow() - began) * kVerifiedBytesPerMicro;
 }

@@ -1,6 +1,7 @@
 #pragma once
 // The engine's clock and storage on a real machine (core/engine/environment.h).
 
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -46,8 +47,13 @@ class DiskStorage final : public engine::Storage {
   [[nodiscard]] int IndexLevelZeroTables() const { return index_ ? index_->LevelZeroTables() : 0; }
 
  private:
+  /// Returns the unverified bytes of a block, valid until the next call. They are empty after an error.
+  [[nodiscard]] std::string_view EncodedBlock(Slot slot);
+
   const DurableState* durable_;
   std::function<BlockPtr(Slot)> recent_;
+  // RocksDB reads a block only whole, and the next values probably lie in the same blocks.
+  std::deque<std::pair<Slot, std::string>> last_read_;
   kv::Base base_;
   std::unique_ptr<storage::State> index_;
   std::unique_ptr<storage::StateEraser> shrinker_;

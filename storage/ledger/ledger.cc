@@ -275,20 +275,20 @@ Result<std::vector<BlockPtr>> Ledger::ReadUpperEnd(Slot from, Slot to, std::size
   return blocks;
 }
 
-Status Ledger::ReadPart(Slot slot, std::size_t offset, std::span<char> bytes) const {
-  rocksdb::PinnableSlice found;
-  rocksdb::Status status =
-      impl_->db->Get({}, impl_->db->DefaultColumnFamily(), BlockKey(slot), &found);
-  const std::string_view record = found.ToStringView();
-  if (status.ok() && !LocationIn(record) && offset + bytes.size() < record.size()) {
-    record.copy(bytes.data(), bytes.size(), 1 + offset);  // The record begins with its version.
-  } else if (status.ok()) {
-    status = rocksdb::Status::Corruption("its record does not contain these bytes");
+Result<std::string> Ledger::ReadUnverified(Slot slot) const {
+  std::string record;
+  rocksdb::Status status = impl_->db->Get({}, BlockKey(slot), &record);
+  if (status.ok() && (record.empty() || LocationIn(record))) {
+    status = rocksdb::Status::Corruption("its record does not contain the block");
   }
   if (impl_->Pruned(slot)) {  // After the read: the base may move meanwhile.
     return impl_->Compacted(slot);
   }
-  return status.ok() ? Status::Ok() : impl_->BlockFailure(slot, status);
+  if (!status.ok()) {
+    return impl_->BlockFailure(slot, status);
+  }
+  record.erase(0, 1);  // The record begins with its version.
+  return record;
 }
 
 Result<std::vector<Hash>> Ledger::HashesOf(Slot first, Slot last) const {

@@ -194,9 +194,9 @@ class Ledger {
                                                            std::size_t max_blocks,
                                                            std::size_t max_bytes) const;
 
-  /// Reads a part of a block in its encoded form. The caller must verify the bytes. Integrity if they
-  /// are not there; Other if the disk can't be read.
-  [[nodiscard]] Status ReadPart(Slot slot, std::size_t offset, std::span<char> bytes) const;
+  /// Returns a block in its encoded form. The caller must verify the bytes. Integrity if they are not
+  /// there; Other if the disk can't be read.
+  [[nodiscard]] Result<std::string> ReadUnverified(Slot slot) const;
 
   /// The hashes of the blocks first..last, of which only the headers are read; each is checked by
   /// the one above it. Errors are those of Read. For decided slots, this may be called from any

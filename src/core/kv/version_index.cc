@@ -43,10 +43,9 @@ std::string VersionsOf(std::string_view key) {
 
 /// The inverse of VersionsOf.
 std::string KeyOf(std::string_view versions) {
-  std::string key;
-  for (std::size_t i = 1; i + 2 < versions.size(); ++i) {
-    key += versions[i];
-    i += versions[i] == '\0' ? 1 : 0;
+  std::string key(versions.substr(1, versions.size() - 3));
+  for (std::size_t zero = 0; (zero = key.find('\0', zero)) != std::string::npos;) {
+    key.erase(++zero, 1);
   }
   return key;
 }

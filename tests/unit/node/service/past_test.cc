@@ -98,11 +98,7 @@ TEST(PastTest, AVersionIsReadFromItsOffsetInASmallOrALargeBlock) {
   const storage::Ledger& ledger = nodes[1].ledger();
   for (const Slot slot : {2U, 3U}) {
     const Block& block = *maker.chain().at(slot);
-    std::string end(600, '\0');
-    ASSERT_TRUE(ledger.ReadPart(slot, block.encoded.size() - end.size(), end).ok());
-    EXPECT_TRUE(block.encoded.ends_with(end));
-    EXPECT_EQ(ledger.ReadPart(slot, block.encoded.size() - end.size() + 1, end).code(),
-              Code::kIntegrity);
+    EXPECT_EQ(ledger.ReadUnverified(slot).value(), block.encoded);
     const api::RangePart part = PartOf(nodes.Call(
         1, api::RangeCall{.from = std::to_string(100 * slot + 7), .view = api::View::kVersions}));
     EXPECT_EQ(part.entries.at(0).value, value_of(slot, 7));

@@ -168,13 +168,12 @@ TEST_F(LedgerBaseTest, EveryReadOfAPrunedSlotIsCompactedWhileItsBlockIsStillOnTh
   ledger_.reset();
   LedgerEditor(dir_.path()).EditHead([](HeadRecord* head) { head->lifecycle.base = 10; });
   Reopen(Ours(true));
-  std::string bytes(10, '\0');
   for (const Slot slot : {1, 5, 9}) {
     for (const Status& status :
          {ledger_->Read(slot).status(), ledger_->ReadRange(slot, 20, 99, kNoByteLimit).status(),
           ledger_->ReadEncoded(slot, 20, 99, kNoByteLimit).status(),
           ledger_->ReadUpperEnd(1, slot, 99, kNoByteLimit).status(),
-          ledger_->ReadPart(slot, 0, bytes), ledger_->HashesOf(slot, 20).status(),
+          ledger_->ReadUnverified(slot).status(), ledger_->HashesOf(slot, 20).status(),
           ledger_->HashesOf(0, slot).status()}) {
       EXPECT_EQ(status.code(), Code::kCompacted) << status.message();
     }
@@ -186,7 +185,7 @@ TEST_F(LedgerBaseTest, EveryReadOfAPrunedSlotIsCompactedWhileItsBlockIsStillOnTh
   EXPECT_EQ(ledger_->ReadRange(10, 20, 99, kNoByteLimit).value().size(), 11U);
   EXPECT_EQ(ledger_->ReadUpperEnd(1, 20, 99, kNoByteLimit).value().front()->slot(), 10U);
   EXPECT_EQ(ledger_->HashesOf(10, 20).value().size(), 11U);
-  EXPECT_TRUE(ledger_->ReadPart(10, 0, bytes).ok());
+  EXPECT_TRUE(ledger_->ReadUnverified(10).ok());
   EXPECT_FALSE(ledger_->damage());
 }
 
