@@ -48,6 +48,15 @@ void Leases::Save(api::LeaseId id, const Lease& lease) {
   table_->Put(LeaseKey(id), w.bytes());
 }
 
+void Leases::BeginGeneration(api::LeaseId id) {
+  constexpr std::size_t kRemembered = 4096;
+  ++generation_;
+  changed_.push_back(id);
+  if (changed_.size() > kRemembered) {
+    changed_.pop_front();
+  }
+}
+
 bool Leases::HasRoomFor(const Author& owner) const {
   const auto owned = owned_.find(owner);
   return leases_.size() < kMaxLeases &&
@@ -64,7 +73,7 @@ bool Leases::Grant(const api::LeaseGrant& grant, Slot slot, const Author& owner)
       leases_.try_emplace(grant.id, Lease{grant.seconds, 0, slot, 0, owner});
   if (added) {
     ++owned_[owner];
-    ++generation_;
+    BeginGeneration(grant.id);
     Save(grant.id, place->second);
   }
   return added;
@@ -201,7 +210,7 @@ bool Leases::End(api::LeaseId id, Store* store, Effects* effects, KeyBudget* bud
       owned_.erase(lease->second.owner);
     }
     leases_.erase(lease);
-    ++generation_;
+    BeginGeneration(id);
   }
   table_->Erase(LeaseKey(id));
   return true;

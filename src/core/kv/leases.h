@@ -10,6 +10,7 @@
 //                          u32 number of the "m" records that its last sweep has kept
 //   "m" lease (8, BE) key   empty: the key was attached. It may belong to another lease by now.
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -69,6 +70,8 @@ class Leases {
   [[nodiscard]] const std::map<api::LeaseId, Lease>& all() const { return leases_; }
   /// Increases whenever a lease is granted or ends. It is not stored.
   [[nodiscard]] std::uint64_t generation() const { return generation_; }
+  /// The ids of the leases with which the last few thousand generations began, the newest last.
+  [[nodiscard]] const std::deque<api::LeaseId>& changed() const { return changed_; }
 
  private:
   /// `head`: null if the key belongs to the lease no longer.
@@ -78,6 +81,7 @@ class Leases {
   /// The walk of a sweep.
   bool Forget(api::LeaseId id, const Store& store, KeyBudget* budget);
   void Save(api::LeaseId id, const Lease& lease);
+  void BeginGeneration(api::LeaseId id);
 
   Table* table_;
   std::size_t few_keys_;
@@ -85,6 +89,7 @@ class Leases {
   std::map<api::LeaseId, Lease> leases_;
   std::map<Author, std::size_t> owned_;
   std::uint64_t generation_ = 0;
+  std::deque<api::LeaseId> changed_;
 };
 
 }  // namespace cairn::kv

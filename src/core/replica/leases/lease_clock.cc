@@ -31,6 +31,28 @@ void LeaseClock::NoteTime(Micros now) {
   latest_ = std::max(latest_, now);
 }
 
+void LeaseClock::NoteChanges(const kv::Leases& leases, Micros now) {
+  constexpr std::size_t kMaxScans = 16;  // New leases shift the ids at which scans begin.
+  const std::deque<api::LeaseId>& changed = leases.changed();
+  const std::uint64_t count = leases.generation() - std::exchange(generation_, leases.generation());
+  // If few leases are left unchanged, a scan costs less than a search for each change.
+  if (count > std::min(changed.size(), leases.all().size() / 2) || scans_.size() > kMaxScans) {
+    scans_.clear();
+    return;
+  }
+  for (std::size_t i = changed.size() - count; i < changed.size(); ++i) {
+    const auto lease = leases.all().find(changed[i]);
+    if (lease == leases.all().end()) {
+      ages_.erase(changed[i]);
+      continue;
+    }
+    const Micros due = ages_[lease->first].For(lease->second, now).since + TimeOf(lease->second);
+    for (auto& [start, scan] : scans_) {
+      scan.due = std::min(scan.due, due);
+    }
+  }
+}
+
 void LeaseClock::Withdraw(const std::function<bool(api::LeaseId)>& is_sealed) {
   scans_.clear();
   std::erase_if(ages_, [&](const auto& age) {
@@ -41,9 +63,7 @@ void LeaseClock::Withdraw(const std::function<bool(api::LeaseId)>& is_sealed) {
 std::vector<api::LeaseEnd> LeaseClock::Look(const kv::Leases& leases, Micros now,
                                             std::size_t most) {
   NoteTime(now);
-  if (std::exchange(generation_, leases.generation()) != leases.generation()) {
-    scans_.clear();
-  }
+  NoteChanges(leases, now);
   Scan& scan = scans_[next_];
   if (now < scan.due) {
     next_ = scan.next;

@@ -77,6 +77,8 @@ class LeaseClock {
 
   /// Discards scans_ if the lease time has gone back, because a renewal can then bring a deadline forward.
   void NoteTime(Micros now);
+  /// Brings scans_ up to date with the leases that were granted or have ended, or else discards it.
+  void NoteChanges(const kv::Leases& leases, Micros now);
 
   std::map<api::LeaseId, Scan> scans_;  // by the id at which the scan began
   std::uint64_t generation_ = 0;        // of the leases, when scans_ was filled
