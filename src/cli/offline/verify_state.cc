@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <deque>
 #include <functional>
 #include <utility>
 
@@ -21,31 +22,43 @@ constexpr char kNext[] =
 /// Visits the keys at which two tables differ. The second table may have placed records.
 void VisitDifferences(const kv::Table& one, const kv::Table& two,
                       const std::function<void(const std::string& key)>& visit) {
-  std::uint64_t common = 0;
-  one.Scan("", "", [&](std::string_view key, std::string_view value) {
-    const std::optional<std::string> other = two.Get(key);
-    common += other ? 1 : 0;
-    if (other != value &&
-        !(other && key.starts_with(kv::kEntryPrefix) && storage::IsPlacedFormOf(*other, value))) {
-      visit(std::string(key));
+  // Two scans can't run side by side, so the rows of the first table are copied a batch at a time.
+  constexpr std::size_t kBatchBytes = std::size_t{4} << 20;
+  std::string from;
+  do {
+    std::deque<std::pair<std::string, std::string>> rows;
+    std::string to;
+    std::size_t bytes = 0;
+    one.Scan(from, "", [&](std::string_view key, std::string_view value) {
+      if (bytes >= kBatchBytes) {
+        to = key;
+        return false;
+      }
+      bytes += 2 * sizeof(std::string) + key.size() + value.size();
+      rows.emplace_back(key, value);
+      return true;
+    });
+    two.Scan(from, to, [&](std::string_view key, std::string_view other) {
+      for (; !rows.empty() && rows.front().first < key; rows.pop_front()) {
+        visit(rows.front().first);
+      }
+      if (rows.empty() || rows.front().first != key) {
+        visit(std::string(key));
+        return true;
+      }
+      const std::string& value = rows.front().second;
+      if (other != value &&
+          !(key.starts_with(kv::kEntryPrefix) && storage::IsPlacedFormOf(other, value))) {
+        visit(rows.front().first);
+      }
+      rows.pop_front();
+      return true;
+    });
+    for (const auto& [key, value] : rows) {
+      visit(key);
     }
-    return true;
-  });
-  std::uint64_t all = 0;
-  const auto count = [&all](std::string_view /*key*/, std::string_view /*value*/) {
-    ++all;
-    return true;
-  };
-  const auto look = [&](std::string_view key, std::string_view /*value*/) {
-    if (!one.Get(key)) {
-      visit(std::string(key));
-    }
-    return true;
-  };
-  two.Scan("", "", count);
-  if (all != common) {
-    two.Scan("", "", look);
-  }
+    from = std::move(to);
+  } while (!from.empty());
 }
 
 /// The slot in the record of a key's entry.
