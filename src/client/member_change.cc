@@ -7,6 +7,7 @@
 
 #include "api/readiness.h"
 #include "base/text/text.h"
+#include "client/link/wait_times.h"
 #include "client/obstacle.h"
 
 namespace cairn::client {
@@ -14,7 +15,6 @@ namespace {
 
 using OrderKind = MemberOrder::Kind;
 
-constexpr Micros kChangePause = 100'000;
 /// A leader holds a call until its change is done. After this time the client looks at the progress.
 constexpr Micros kLongestChangeCall = 2 * kSecond;
 constexpr Micros kChangeNewsEvery = kSecond;
@@ -46,7 +46,8 @@ class FollowedChange {
     if (const Status status = Prepare(); !status.ok()) {
       return Failed(status.code(), status.message() + "; nothing was changed");
     }
-    Micros led_at = Now();
+    const Micros began = Now();
+    Micros led_at = began;
     while (true) {
       if (std::optional<OperationResult> refusal =
               recorded_ || answered_at_ ? std::nullopt : Send()) {
@@ -63,7 +64,7 @@ class FollowedChange {
       if (watcher_.goes_on && !watcher_.goes_on()) {
         return Unfinished("stopped waiting");
       }
-      client_.environment().sleep(kChangePause);
+      client_.environment().sleep(PollPause(Now() - began));
     }
   }
   [[nodiscard]] const Roll& roll() const { return roll_; }

@@ -7,11 +7,13 @@
 #include "base/text/duration.h"
 #include "base/text/mistake.h"
 #include "base/text/text.h"
+#include "client/link/wait_times.h"
 #include "client/roll.h"
 
 namespace cairn::client {
 namespace {
 
+/// The pause between two questions while a node or a majority is silent.
 constexpr Micros kPruningPoll = 100'000;
 /// A node that misses so many questions in a row counts as down.
 constexpr int kMissedStatusCalls = 3;
@@ -217,15 +219,17 @@ OperationResult Prune(Client& client, Micros patience, const PruneProgress& prog
                     why + " The cluster keeps trying, and it is safe to repeat the command");
     }
     progress(CheckpointProgress(reports));
-    environment.sleep(kPruningPoll);
+    environment.sleep(without_majority > 0 ? kPruningPoll : PollPause(environment.now() - began));
   }
 }
 
 std::vector<Unpruned> AwaitBases(Client& client, Slot slot, const PruneProgress& progress) {
   const Environment& environment = client.environment();
+  const Micros began = environment.now();
   std::map<NodeId, BaseMove> moves;
   while (true) {
     std::vector<NodeId> awaited;
+    bool is_one_silent = false;
     for (const NodeReport& node : client.StatusOfAll()) {
       BaseMove& move = moves[node.node];
       if (!move.done) {
@@ -233,6 +237,7 @@ std::vector<Unpruned> AwaitBases(Client& client, Slot slot, const PruneProgress&
       }
       if (move.IsAwaited(environment.now())) {
         awaited.push_back(node.node);
+        is_one_silent = is_one_silent || !node.report;
       }
     }
     if (awaited.empty()) {
@@ -240,7 +245,7 @@ std::vector<Unpruned> AwaitBases(Client& client, Slot slot, const PruneProgress&
     }
     progress("the checkpoint of slot " + text::CountText(slot) + " is agreed; waiting for " +
              text::NodesText(awaited));
-    environment.sleep(kPruningPoll);
+    environment.sleep(is_one_silent ? kPruningPoll : PollPause(environment.now() - began));
   }
   std::vector<Unpruned> unpruned;
   for (const auto& [node, move] : moves) {

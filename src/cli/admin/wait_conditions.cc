@@ -5,13 +5,12 @@
 
 #include "base/text/text.h"
 #include "cli/render/summary.h"
+#include "client/link/wait_times.h"
 #include "client/obstacle.h"
 #include "client/roll.h"
 
 namespace cairn::cli {
 namespace {
-
-constexpr Micros kPauseBetweenRounds = 50'000;
 
 std::string NodeWords(NodeId node, const std::string& words) {
   return "node " + std::to_string(node) + " " + words;
@@ -269,7 +268,7 @@ WaitOutcome AskInRounds(client::Client* client, const WaitConditions& conditions
                            : refusal;
       return outcome;
     }
-    environment.sleep(kPauseBetweenRounds);
+    environment.sleep(client::PollPause(environment.now() + timeout - deadline));
   }
 }
 

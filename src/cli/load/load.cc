@@ -476,6 +476,7 @@ void Load::Pause(LoadClient& client, Micros now) {
   client.pause = client::NextPause(client.pause);
   client.pausing = true;
   client.wait_until = now + client.pause;
+  next_tick_ = std::min(next_tick_, client.wait_until);
 }
 
 void Load::TryAgain(LoadClient& client, Micros now) {

@@ -1,7 +1,5 @@
 #include "cli/locks/lock.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <cstdlib>
 #include <ostream>
@@ -32,7 +30,7 @@ int Attend(const SupervisedCommand& command, client::KeptLease* lease, const Str
     if (code) {
       return lost ? ExitCode(Code::kUnavailable) : *code;
     }
-    ::usleep(client::KeptLease::kKeepEvery);
+    command.Await();
   }
 }
 

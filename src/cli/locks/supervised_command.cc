@@ -65,13 +65,19 @@ void SignalDescendants(int signal) {
   }
 }
 
-/// Waits until a child ends or a signal comes, kSupervisorLooks at most.
-void AwaitChild() {
+/// Waits until a child ends or a signal comes, kSupervisorLooks at most. It does not wait if `child` has
+/// ended already.
+void AwaitChild(pid_t child = 0) {
   sigset_t child_ends;
   ::sigemptyset(&child_ends);
   ::sigaddset(&child_ends, SIGCHLD);
   ::pthread_sigmask(SIG_BLOCK, &child_ends, nullptr);
-  ::sigtimedwait(&child_ends, nullptr, &kSupervisorLooks);
+  siginfo_t ended{};
+  if (child == 0 ||
+      ::waitid(P_PID, static_cast<id_t>(child), &ended, WEXITED | WNOHANG | WNOWAIT) != 0 ||
+      ended.si_pid == 0) {
+    ::sigtimedwait(&child_ends, nullptr, &kSupervisorLooks);
+  }
 }
 
 /// Returns when none is left. They get SIGKILL at `kill_at`, or once `must_kill` is set.
@@ -191,10 +197,12 @@ int SupervisedCommand::Supervise(pid_t parent, pid_t command) const {
       ::kill(command, SIGINT);
     }
     if (ended == 0) {
-      AwaitChild();
+      AwaitChild(std::abs(command));
     }
   }
 }
+
+void SupervisedCommand::Await() const { AwaitChild(supervisor_); }
 
 void SupervisedCommand::SetDeadline(Micros deadline) const { shared_->deadline = deadline; }
 

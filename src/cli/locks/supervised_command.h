@@ -43,6 +43,8 @@ class SupervisedCommand {
   /// descendants, too. The code of an overdue command means nothing. Call it often: it also passes the
   /// signals of CatchEnd on to the command.
   [[nodiscard]] std::optional<int> TakeExitCode() const;
+  /// Waits until TakeExitCode has a code or a signal comes, for 20 ms at most. It leaves SIGCHLD blocked.
+  void Await() const;
 
  private:
   struct Shared;

@@ -17,7 +17,13 @@ inline constexpr Micros kRefusalTime = 1'000'000;
 /// first, because a change of leaders takes little time. Then it grows, to spare nodes that can't
 /// serve.
 [[nodiscard]] inline Micros NextPause(Micros last) {
-  return std::clamp<Micros>(2 * last, 20'000, 200'000);
+  return std::clamp<Micros>(2 * last, 2'000, 200'000);
+}
+
+/// The pause before the next look at something that has been awaited for so long. It adds at most a quarter
+/// to a short wait.
+[[nodiscard]] inline Micros PollPause(Micros waited) {
+  return std::clamp<Micros>(waited / 4, 2'000, 100'000);
 }
 
 /// How long a connected node has to answer a Hello. With a short timeout there is still time for a
