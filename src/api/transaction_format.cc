@@ -235,7 +235,7 @@ std::string EncodeTransaction(const Transaction& transaction) {
   return w.Take();
 }
 
-Result<Transaction> DecodeTransaction(std::string_view bytes, ValueForm form) {
+Result<Transaction> DecodeUncheckedTransaction(std::string_view bytes, ValueForm form) {
   Parser r{Reader(bytes), kMostElements, form};
   const std::uint8_t version = r.U8();
   if (r.ok() && (version < kFirstVersion || version > kVersion)) {
@@ -248,8 +248,13 @@ Result<Transaction> DecodeTransaction(std::string_view bytes, ValueForm form) {
     return Malformed();
   }
   transaction.cuts_deletes = version < present;
-  Status status = CheckTransaction(transaction);
-  return status.ok() ? Result<Transaction>(std::move(transaction)) : std::move(status);
+  return transaction;
+}
+
+Result<Transaction> DecodeTransaction(std::string_view bytes, ValueForm form) {
+  Result<Transaction> transaction = DecodeUncheckedTransaction(bytes, form);
+  Status status = transaction.ok() ? CheckTransaction(transaction.value()) : transaction.status();
+  return status.ok() ? std::move(transaction) : std::move(status);
 }
 
 std::string EncodeResult(const TxnResult& result) {

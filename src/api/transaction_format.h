@@ -39,6 +39,9 @@ inline std::string OmitValue(std::string_view /*value*/) { return {}; }
 /// Usage, with a sentence, if the bytes are not exactly one transaction that CheckTransaction allows.
 [[nodiscard]] Result<Transaction> DecodeTransaction(std::string_view bytes,
                                                     ValueForm form = nullptr);
+/// Like DecodeTransaction without CheckTransaction, for a transaction that was applied before.
+[[nodiscard]] Result<Transaction> DecodeUncheckedTransaction(std::string_view bytes,
+                                                             ValueForm form = nullptr);
 
 /// The value of an answer to a transaction.
 [[nodiscard]] std::string EncodeResult(const TxnResult& result);

@@ -151,7 +151,7 @@ Changes::Changes(const Block& block, std::string_view effects) {
 }
 
 void Changes::AddTransaction(const Request& request, bool succeeded, Reader& effects) {
-  Result<api::Transaction> decoded = api::DecodeTransaction(request.value);
+  Result<api::Transaction> decoded = api::DecodeUncheckedTransaction(request.value);
   CAIRN_CHECK(decoded.ok(), "a block holds checked requests only");
   transactions_.push_back(std::make_unique<const api::Transaction>(std::move(decoded).value()));
   const api::Transaction& transaction = *transactions_.back();
