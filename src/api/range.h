@@ -78,6 +78,9 @@ struct RangeCall {
   /// kPresent: an encoded transaction without puts and deletes, which the node runs instead of reading the
   /// range. The reply is an Answer, as for a write.
   std::string transaction = {};
+  /// kAt: only these keys of the range are read, in this order. RangePart::count tells how many of them the
+  /// reply covers. Only the node's own ports can set this field; the client protocol lacks it.
+  std::vector<std::string> keys = {};
 };
 inline constexpr std::uint32_t kMostWaitMs = 60'000;
 

@@ -29,6 +29,8 @@ class AnswerCheck {
     Revision since = 1;      ///< Where it began.
     Revision revision = 1;   ///< It has had all changes up to this one,
     std::size_t events = 0;  ///< and so many in all.
+    std::string from = "u";  ///< Its range, as in api::RangeCall.
+    std::string to = {};
   };
 
   /// A put, delete or transaction was answered, with a decided outcome.

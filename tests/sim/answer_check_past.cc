@@ -168,7 +168,8 @@ void AnswerCheck::AddVersions(Entries versions, Revision compacted) {
 
 void AnswerCheck::AddEvents(Watched* watch, Revision revision, Entries events) {
   const Watched before = *watch;
-  *watch = {before.since, revision, before.events + events.size()};
+  watch->revision = revision;
+  watch->events += events.size();
   const auto holds = [before, revision, told = std::move(events)](const Replay& replay) {
     Entries due;
     std::size_t seen = 0;
@@ -176,7 +177,8 @@ void AnswerCheck::AddEvents(Watched* watch, Revision revision, Entries events) {
       if (change.revision > revision && due.size() >= told.size()) {
         break;
       }
-      if (change.revision > before.since && change.key >= "u" && seen++ >= before.events) {
+      if (change.revision > before.since && change.key >= before.from &&
+          (before.to.empty() || change.key < before.to) && seen++ >= before.events) {
         due.push_back(change);
       }
     }

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/common/check.h"
+#include "core/engine/lagging_watches.h"
 
 namespace cairn::sim {
 namespace {
@@ -56,6 +57,10 @@ void MemoryDoor::Queue(const engine::ReturnAddress& to, api::ReplyBody body) {
 }
 
 void MemoryDoor::Reply(const engine::ReturnAddress& to, const api::ReplyBody& body) {
+  if (const auto* answer = std::get_if<api::Answer>(&body);
+      is_from_pass_ && answer != nullptr && answer->code == Code::kCompacted) {
+    world_->Note(Situation::kSharedPassCutOff);
+  }
   Queue(to, body);
 }
 
@@ -73,6 +78,15 @@ void MemoryDoor::NoteSnapshot() {
 }
 
 void MemoryDoor::Defer(engine::InboundCall call) {
+  const bool has_collected = call.collected != nullptr && !call.collected->part.entries.empty();
+  const auto end = has_collected ? std::optional(call.collected->part.revision) : std::nullopt;
+  if (std::exchange(pass_end_, end) == end && end) {
+    world_->Note(Situation::kWatchesSharedAPass);
+  }
+  if (call.collected != nullptr && random_->Chance(0.2)) {
+    held_.emplace(world_->now() + random_->Below(kSecond / 2), std::move(call));
+    return;
+  }
   const auto is_for_chain = [](const engine::InboundCall& one) {
     return std::holds_alternative<api::ChainCall>(one.body);
   };
@@ -84,8 +98,12 @@ void MemoryDoor::Defer(engine::InboundCall call) {
 
 void MemoryDoor::ServeDeferred(const std::function<std::size_t(engine::InboundCall&)>& serve,
                                const std::function<bool()>& time_is_up) {
+  while (!held_.empty() && held_.begin()->first <= world_->now()) {
+    deferred_.push_back(std::move(held_.extract(held_.begin()).mapped()));
+  }
   const auto serve_in_small_parts = [&](engine::InboundCall& call) {
     range_ = std::get_if<api::RangeCall>(&call.body);
+    is_from_pass_ = call.collected != nullptr;
     if (range_ == nullptr) {
       return serve(call);
     }
@@ -108,6 +126,8 @@ void MemoryDoor::ServeDeferred(const std::function<std::size_t(engine::InboundCa
   };
   QueuedClients::ServeDeferred(serve_in_small_parts, time_is_up);
   range_ = nullptr;
+  is_from_pass_ = false;
+  pass_end_.reset();
 }
 
 }  // namespace cairn::sim

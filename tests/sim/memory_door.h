@@ -2,6 +2,7 @@
 // The door through which all clients of a simulated node reach its engine. For each range, one limit of a part
 // (core/kv/part_limits.h) is small by chance, so that a few keys cross each of them.
 
+#include <map>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -36,6 +37,9 @@ class MemoryDoor final : public engine::QueuedClients<> {
   void Defer(engine::InboundCall call) override;
   void ServeDeferred(const std::function<std::size_t(engine::InboundCall&)>& serve,
                      const std::function<bool()>& time_is_up) override;
+  [[nodiscard]] bool CanServeDeferred() const override {
+    return !deferred_.empty() || (!held_.empty() && held_.begin()->first <= world_->now());
+  }
 
  private:
   void Queue(const engine::ReturnAddress& to, api::ReplyBody body);
@@ -46,8 +50,12 @@ class MemoryDoor final : public engine::QueuedClients<> {
   std::unordered_map<std::uint64_t, World::OnReply> open_;
   std::uint64_t calls_ = 0;
   Replies replies_;
+  // The clients of these watches do not read until the given time, so the past may be pruned meanwhile.
+  std::multimap<Micros, engine::InboundCall> held_;
   const api::RangeCall* range_ = nullptr;  // The call that is being served.
   std::optional<bool> has_rest_;           // Set when that call has got a part.
+  bool is_from_pass_ = false;              // That call has come from a shared pass.
+  std::optional<Revision> pass_end_;  // Of the last call, if a shared pass has just deferred it.
 };
 
 }  // namespace cairn::sim

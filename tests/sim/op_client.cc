@@ -33,7 +33,13 @@ OpClient::OpClient(World* world, Doors* doors, History* history, AnswerCheck* an
       requests_(random_.Next()),
       session_([this] { return random_.Next(); }),
       drivers_{OpDriver(world, doors, &random_, &ahead_),
-               OpDriver(world, doors, &random_, &ahead_)} {}
+               OpDriver(world, doors, &random_, &ahead_)},
+      resumed_(4, OpDriver(world, doors, &random_, &ahead_)) {}
+
+bool OpClient::idle() const {
+  return std::ranges::none_of(drivers_, &OpDriver::busy) &&
+         std::ranges::none_of(resumed_, &OpDriver::busy);
+}
 
 void OpClient::Run() {
   for (OpDriver& driver : drivers_) {
@@ -47,6 +53,7 @@ void OpClient::Stop() {
   for (OpDriver& driver : drivers_) {
     driver.DropHeld();
   }
+  std::ranges::for_each(resumed_, &OpDriver::DropHeld);
 }
 
 void OpClient::Resume() {
@@ -72,6 +79,9 @@ void OpClient::Schedule(OpDriver* driver) {
 void OpClient::Begin(OpDriver* driver) {
   if (idle() && random_.Chance(abandoned_.empty() ? 0.01 : 0.3)) {
     ahead_ += ops::kSessionIdle;
+  }
+  if (random_.Chance(0.08)) {
+    Reconnect(driver);
   }
   const std::uint64_t dice = random_.Below(16);
   if (dice < 5) {
@@ -252,6 +262,42 @@ void OpClient::Scan(OpDriver* driver, const ops::Query& query) {
     driver->ChangeNode();
     Scan(driver, next);
   });
+}
+
+void OpClient::Reconnect(OpDriver* driver) {
+  const Revision usual = AnyRevision(watched_, random_);
+  const bool previous = random_.Chance(0.3);
+  for (OpDriver& own : resumed_) {
+    if (own.busy()) {
+      continue;
+    }
+    const Revision since = random_.Chance(0.5) ? usual : AnyRevision(watched_, random_);
+    const std::string from(1, static_cast<char>('u' + random_.Below(4)));
+    const std::string to = random_.Chance(0.5)   ? api::KeyAfter(from)
+                           : random_.Chance(0.5) ? "y"
+                                                 : "";
+    const auto watched =
+        std::make_shared<AnswerCheck::Watched>(AnswerCheck::Watched{since, since, 0, from, to});
+    const auto op = std::make_shared<ops::Watch>(ops::WatchQuery{.from = from,
+                                                                 .to = to,
+                                                                 .after = ops::Position{since},
+                                                                 .previous = previous,
+                                                                 .goes_on = random_.Chance(0.5),
+                                                                 .wait_ms = 0},
+                                                 AnyTerms());
+    const auto on_output = [this, op, watched] {
+      answers_->AddPrevious(op->entries(), op->previous());
+      // The start is a guess. If a restore has skipped it, a node that is behind only echoes it.
+      if (op->position() != ops::Position{watched->since}) {
+        answers_->AddEvents(watched.get(), op->position().revision, op->entries());
+      }
+      if (op->position().revision >= watched_.revision || stopped_ || random_.Chance(0.3)) {
+        op->Cancel();
+      }
+    };
+    own.GoToNodeOf(*driver);
+    own.Run(op, on_output, [] {});
+  }
 }
 
 void OpClient::Watch(OpDriver* driver) {

@@ -4,6 +4,7 @@
 // Its clock leaps by chance, so that the session is renewed.
 
 #include <array>
+#include <deque>
 #include <memory>
 #include <vector>
 
@@ -25,7 +26,7 @@ class OpClient final : public Worker {
   void Run() override;
   void Stop() override;
   void Resume() override;
-  [[nodiscard]] bool idle() const override { return !drivers_[0].busy() && !drivers_[1].busy(); }
+  [[nodiscard]] bool idle() const override;
 
  private:
   /// What is noted when a write begins.
@@ -44,6 +45,8 @@ class OpClient final : public Worker {
   void DeleteRange(OpDriver* driver);
   void Scan(OpDriver* driver, const ops::Query& query);
   void Watch(OpDriver* driver);
+  /// Resumes several watches in the past at one node, where they share their reads.
+  void Reconnect(OpDriver* driver);
   /// Tells the checks how a write has ended. `answer` has its code.
   void Wrote(const OpDriver& driver, const Begun& begun, const api::Answer& answer);
   [[nodiscard]] ops::Terms AnyTerms();
@@ -57,6 +60,7 @@ class OpClient final : public Worker {
   Micros ahead_ = 0;
   ops::Session session_;
   std::array<OpDriver, 2> drivers_;
+  std::deque<OpDriver> resumed_;              // These drive the watches of Reconnect.
   std::vector<AnswerCheck::Name> abandoned_;  // that no acknowledged write has followed yet
   std::size_t era_ = 0;                       // of those
   ops::Position position_{1};                 // of one watch that goes on over all faults

@@ -27,6 +27,7 @@ class OpDriver {
   void DropHeld() { ++drops_; }
 
   void ChangeNode() { node_ = AnyNode(); }
+  void GoToNodeOf(const OpDriver& other) { node_ = other.node_; }
   [[nodiscard]] bool busy() const { return op_ != nullptr; }
   /// The last request of the op that was sent, fences aside.
   [[nodiscard]] const std::optional<Request>& sent() const { return sent_; }

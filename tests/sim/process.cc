@@ -25,7 +25,8 @@ Process::Process(World* world, NodeId id)
               .prove = [this](const auto& limit) { world_.ComputeStatements(id_, limit); }}) {
   env_.sizes = {.undo_bytes = kUndoLimits.at(random_.Below(kUndoLimits.size())),
                 .filter_bits = random_.Below(2) * 256,
-                .swept_rows = random_.Between(2, 50)};
+                .swept_rows = random_.Between(2, 50),
+                .lag = random_.Below(2) * random_.Below(40)};
 }
 
 // --- the turn

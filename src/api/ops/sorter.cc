@@ -2,15 +2,15 @@
 
 #include <algorithm>
 
+#include "api/ops/overlay.h"
 #include "base/common/limits.h"
 
 namespace cairn::ops {
 namespace {
 
-/// Up to this limit, a call for each value costs less than all values of the range may.
+/// Up to this limit, a second call for the values costs less than all values of the range may.
 constexpr std::uint64_t kFewValues = 16;
-/// So it does if fewer entries than this fill the memory. Smaller values are read in further passes.
-constexpr std::size_t kFewEntries = 64;
+constexpr std::size_t kKeysOfACall = 256;
 
 }  // namespace
 
@@ -35,11 +35,7 @@ void Sorter::Advance() {
       }
       return;
     case Phase::kLoading:
-      if (read_->entries().empty()) {
-        phase_ = Phase::kHandingOut;
-        return;
-      }
-      return Emit(std::exchange(read_->entries(), {}));
+      return TakeValues();
     case Phase::kHandingOut:
       return HandOut();
   }
@@ -56,8 +52,7 @@ void Sorter::Keep(api::Entry entry) {
   bytes_ += BytesOf(entry);
   kept_.push_back(std::move(entry));
   std::ranges::push_heap(kept_, Order());
-  if (bytes_ > query().memory && kept_.size() < kFewEntries && !heads_only_ &&
-      shape().sort != SortBy::kValue) {
+  if (bytes_ > query().memory && !heads_only_ && shape().sort != SortBy::kValue) {
     heads_only_ = true;
     read_->DropValues();
     for (api::Entry& kept : kept_) {
@@ -100,10 +95,7 @@ void Sorter::HandOut() {
     return;
   }
   if (heads_only_ && !shape().keys_only) {
-    const std::string& key = kept_[next_++].key;
-    ++found().returned;
-    phase_ = Phase::kLoading;
-    return Await(&read_.emplace(Within(key, api::KeyAfter(key), {}), terms()));
+    return LoadValues();
   }
   std::vector<api::Entry> part;
   for (std::size_t bytes = 0; next_ < kept_.size() && bytes < kMaxRangeBytes;) {
@@ -115,6 +107,32 @@ void Sorter::HandOut() {
   }
   found().returned += part.size();
   Emit(std::move(part));
+}
+
+void Sorter::LoadValues() {
+  api::RangeCall call{.from = query().from,
+                      .to = query().to,
+                      .stale = query().stale,
+                      .view = api::View::kAt,
+                      .revision = query().revision,
+                      .goes_on = true};
+  const std::size_t most = query().overlay ? 1 : kKeysOfACall;  // An overlay applies to a range.
+  for (std::size_t i = next_; i < kept_.size() && call.keys.size() < most; ++i) {
+    call.keys.push_back(kept_[i].key);
+  }
+  phase_ = Phase::kLoading;
+  Await(&load_.emplace(std::move(call), terms()));
+}
+
+void Sorter::TakeValues() {
+  api::RangePart& part = load_->part();
+  if (const std::string& key = kept_[next_].key; query().overlay) {
+    query().overlay->Apply(key, api::KeyAfter(key), /*keys_only=*/false, &part.entries);
+  }
+  next_ += part.count;
+  found().returned += part.count;
+  phase_ = Phase::kHandingOut;
+  Emit(std::move(part.entries));
 }
 
 }  // namespace cairn::ops

@@ -117,6 +117,9 @@ void Calls::EndTurn() {
   const TimeIsUp history_limit = env_->clock->Limit(kQuestionsTime / 2);
   watches_.Work(now, history_limit);
   index_.Work(now, history_limit);
+  if (watches_.HasWork()) {
+    watches_.CatchUp(now, env_->clock->Limit(kQuestionsTime / 2));
+  }
   hooks_.prove(env_->clock->Limit(kQuestionsTime / 2));
   if (clients.CanServeDeferred()) {
     const TimeIsUp time_is_up = env_->clock->Limit(kQuestionsTime / 2);

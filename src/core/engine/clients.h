@@ -16,6 +16,8 @@
 
 namespace cairn::engine {
 
+struct CollectedChanges;
+
 /// The return address of a reply, which the engine keeps until it answers the call. Only the
 /// implementation of Clients interprets its fields.
 struct ReturnAddress {
@@ -50,6 +52,10 @@ struct InboundCall {
   std::optional<Slot> read_point = std::nullopt;
   /// For a watch that has waited: the last revision of which its client has seen anything.
   std::optional<Revision> seen_by_client = std::nullopt;
+  /// For a watch that has shared a pass over the blocks (lagging_watches.h): what it has found.
+  std::shared_ptr<CollectedChanges> collected = nullptr;
+  /// Tells the client connections apart where `address` does not, so that they can take turns.
+  const void* connection = nullptr;
 
   [[nodiscard]] Author author() const { return caller == nullptr ? Author{} : caller->author; }
 };
@@ -89,6 +95,10 @@ class Clients {
   /// progress of a watch. The engine polls in each turn, so a call stays listed until it has its reply. A
   /// watch is answered as if its `wait_ms` had passed. Other calls end within their own short timeouts.
   virtual void ListInterrupted(std::vector<ReturnAddress>* /*calls*/) {}
+  /// Precedes ListInterrupted. No watch for which `is_waiting` holds has an unsent change up to `revision`.
+  /// A port that can tell its client so need not interrupt the watch.
+  virtual void ReportIdleWatches(Revision /*revision*/,
+                                 const std::function<bool(const ReturnAddress&)>& /*is_waiting*/) {}
 };
 
 }  // namespace cairn::engine

@@ -59,6 +59,7 @@ struct Sizes {
   /// With ten million keys, a Bloom filter of 4 MiB still spares the index four of five searches.
   std::size_t filter_bits = std::size_t{1} << 25;
   std::size_t swept_rows = kv::kSweptRows;  ///< In one step of the index.
+  Revision lag = 128;                       ///< Watches that are further behind share their reads.
 };
 
 /// Nothing is owned. This object and its targets must outlive the engine's objects.

@@ -99,11 +99,11 @@ Status IndexKeeper::OpenStored() {
 }
 
 Result<api::RangePart> IndexKeeper::Read(const api::RangeCall& range, const kv::PartLimits& limits,
-                                         const TimeIsUp& time_is_up) {
+                                         const TimeIsUp& time_is_up, const kv::KeyFilter& filter) {
   is_wanted_ = true;
   CAIRN_CHECK(base_slot() == env_->storage->Base().slot, "Work has followed the base");
   const Micros now = env_->clock->Now();
-  Result<api::RangePart> part = history_.Read(range, limits);
+  Result<api::RangePart> part = history_.Read(range, limits, filter);
   const bool lags = Lags(part.status());
   if (!lags) {
     return part;
@@ -114,7 +114,7 @@ Result<api::RangePart> IndexKeeper::Read(const api::RangeCall& range, const kv::
   needed_until_ = now + kIndexNeededFor;
   // While other calls wait, only Work extends the index, so a turn's cost does not grow with their number.
   if (waiting_.empty() && CatchUp(time_is_up)) {
-    return history_.Read(range, limits);
+    return history_.Read(range, limits, filter);
   }
   // A watch may still succeed without an index that can't read its next block.
   return range.view == api::View::kChanges ? part.status() : LagError();

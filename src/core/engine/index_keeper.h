@@ -24,7 +24,8 @@ class IndexKeeper {
   /// time is up first. The other errors are those of kv::History::Read.
   [[nodiscard]] Result<api::RangePart> Read(const api::RangeCall& range,
                                             const kv::PartLimits& limits,
-                                            const TimeIsUp& time_is_up);
+                                            const TimeIsUp& time_is_up,
+                                            const kv::KeyFilter& filter = nullptr);
   /// Handles an error of Read: the call waits if the index lags, and is refused otherwise.
   std::size_t WaitOrRefuse(InboundCall& call, const Status& error);
   /// See kv::History::ChangesIn.

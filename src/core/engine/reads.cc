@@ -44,12 +44,17 @@ std::size_t Reads::Serve(InboundCall& call, NodeId leader, const TimeIsUp& time_
   // index can continue without them.
   const bool continues_here = range.goes_on && !index_->HasReached(range.revision);
   const bool may_rewind = !call.needs_authors || continues_here;
-  if (auto part = ReadRecent(range, may_rewind, replies_->LimitsFor(call))) {
-    return replies_->Send(call, visible.Continued(*std::move(part)));
-  }
-  Result<api::RangePart> part = counts_.Read(range, range.revision, [&](const api::RangeCall& one) {
-    return index_->Read(one, env_->sizes.part, time_is_up);
-  });
+  const kv::PartLimits limits = replies_->LimitsFor(call);
+  const auto read = [&](const api::RangeCall& some) -> Result<api::RangePart> {
+    if (auto recent = ReadRecent(some, may_rewind, limits)) {
+      return *std::move(recent);
+    }
+    return counts_.Read(some, some.revision, [&](const api::RangeCall& one) {
+      return index_->Read(one, env_->sizes.part, time_is_up);
+    });
+  };
+  Result<api::RangePart> part =
+      range.keys.empty() ? read(range) : kv::ReadKeys(range, limits, read, time_is_up);
   return part.ok() ? replies_->Send(call, visible.Continued(std::move(part).value()))
                    : index_->WaitOrRefuse(call, part.status());
 }

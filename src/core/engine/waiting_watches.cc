@@ -119,6 +119,10 @@ WaitingWatches::Calls WaitingWatches::TakeCall(const ReturnAddress& address) {
   return calls;
 }
 
+bool WaitingWatches::Has(const ReturnAddress& address) const {
+  return by_call_.contains(CallIdOfWatch(address));
+}
+
 WaitingWatches::Calls WaitingWatches::TakeAll() {
   return TakeDue(std::numeric_limits<Micros>::max());
 }

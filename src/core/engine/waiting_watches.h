@@ -39,6 +39,8 @@ class WaitingWatches {
   /// Removes and returns all watches.
   [[nodiscard]] Calls TakeAll();
 
+  /// Whether TakeCall would find a watch.
+  [[nodiscard]] bool Has(const ReturnAddress& address) const;
   [[nodiscard]] std::size_t size() const { return by_deadline_.size(); }
   [[nodiscard]] bool empty() const { return by_deadline_.empty(); }
 

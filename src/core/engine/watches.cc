@@ -21,13 +21,20 @@ std::size_t Watches::Serve(InboundCall& call, bool gets_changes, const TimeIsUp&
   if (const kv::Skip* const skip = env_->machine->skips().Doubting(range.revision);
       skip != nullptr && seen <= skip->sure) {
     range.revision = skip->sure;
+    call.collected = nullptr;
+  }
+  const Micros now = env_->clock->Now();
+  follows_until_ = now + kFollowFor;
+  if (lagging_.Take(call)) {
+    return kSmallReply;
+  }
+  if (std::optional<api::RangePart> collected = lagging_.TakeReply(call)) {
+    return replies_->Send(call, *std::move(collected));
   }
   Result<api::RangePart> part = index_->Read(range, replies_->LimitsFor(call), time_is_up);
   if (!part.ok()) {
     return index_->WaitOrRefuse(call, part.status());
   }
-  const Micros now = env_->clock->Now();
-  follows_until_ = now + kFollowFor;
   const bool is_up_to_date = part->entries.empty() && part->revision >= env_->machine->revision();
   if (is_up_to_date && range.wait_ms > 0) {
     call.seen_by_client = seen;
@@ -69,6 +76,7 @@ void Watches::Work(Micros now, const TimeIsUp& time_is_up) {
     return;
   }
   ReportProgress(waiting_.TakeDue(now));
+  env_->clients->ReportIdleWatches(revision_, std::bind_front(&WaitingWatches::Has, &waiting_));
   std::vector<ReturnAddress> hurried;
   env_->clients->ListInterrupted(&hurried);
   for (const ReturnAddress& call : hurried) {

@@ -4,6 +4,7 @@
 // revision that it has reached, at any node, so a node keeps nothing for a watch but its open call.
 
 #include "core/engine/index_keeper.h"
+#include "core/engine/lagging_watches.h"
 #include "core/engine/waiting_watches.h"
 
 namespace cairn::engine {
@@ -12,16 +13,20 @@ class Watches {
  public:
   /// The pointers are not owned.
   Watches(const Environment* env, RangeReplies* replies, IndexKeeper* index)
-      : env_(env), replies_(replies), index_(index) {}
+      : env_(env), replies_(replies), index_(index), lagging_(env, replies, index) {}
 
   /// Replies to the call or lets it wait, and returns the approximate size of the reply. `gets_changes` says
   /// whether this node will learn of new blocks.
   std::size_t Serve(InboundCall& call, bool gets_changes, const TimeIsUp& time_is_up);
   /// Wakes the watches whose ranges have changed, or whose time is over. Call it in each turn, before Serve.
   void Work(Micros now, const TimeIsUp& time_is_up);
+  /// Reads for the watches that are far behind. Call it in each turn, after IndexKeeper::Work.
+  void CatchUp(Micros now, const TimeIsUp& time_is_up) { lagging_.Work(now, time_is_up); }
 
-  [[nodiscard]] bool HasWork() const { return behind() > 0 && !is_blocked_; }
-  [[nodiscard]] std::size_t size() const { return waiting_.size(); }
+  [[nodiscard]] bool HasWork() const {
+    return (behind() > 0 && !is_blocked_) || lagging_.HasWork();
+  }
+  [[nodiscard]] std::size_t size() const { return waiting_.size() + lagging_.size(); }
   /// Returns the number of applied blocks that were not yet compared with the waiting watches.
   [[nodiscard]] Slot behind() const {
     return waiting_.empty() ? 0 : env_->machine->applied() - slot_;
@@ -38,6 +43,7 @@ class Watches {
   const Environment* env_;
   RangeReplies* replies_;
   IndexKeeper* index_;
+  LaggingWatches lagging_;
   WaitingWatches waiting_;
   // No waiting watch has an unsent change up to this block and this revision.
   Slot slot_ = 0;

@@ -43,7 +43,8 @@ bool ChangeFinder::AddPiece(Slot slot, std::size_t number, const PieceSpan& span
 
 bool ChangeFinder::Add(const FoundChange& one) {
   const Change& change = one.change;
-  if (IsSent(change.revision, one.of_revision) || !IsIn(*call_, change.key)) {
+  if (IsSent(change.revision, one.of_revision) || !IsIn(*call_, change.key) ||
+      (*filter_ && !(*filter_)(change.key))) {
     return true;
   }
   if (found_.size() >= most_ || bytes_ >= most_bytes_) {

@@ -15,6 +15,9 @@
 
 namespace cairn::kv {
 
+/// Returns whether the changes of a key are wanted. Null wants all keys.
+using KeyFilter = std::function<bool(std::string_view key)>;
+
 struct FoundChange {
   Slot slot = 0;
   std::size_t at = 0;  ///< In Changes::all(); if it lies in a piece, PieceSpan::at.
@@ -29,8 +32,9 @@ class ChangeFinder {
   using ReadPiece = std::function<const Piece*(Slot slot, std::size_t number)>;
   /// `bytes`: of keys and values, after which the part ends. Sets in `part` where it ends. The pointers
   /// must outlive this object.
-  ChangeFinder(const api::RangeCall* call, std::size_t bytes, ReadPiece read, api::RangePart* part)
-      : call_(call), most_bytes_(bytes), read_(std::move(read)), part_(part) {}
+  ChangeFinder(const api::RangeCall* call, const KeyFilter* filter, std::size_t bytes,
+               ReadPiece read, api::RangePart* part)
+      : call_(call), filter_(filter), most_bytes_(bytes), read_(std::move(read)), part_(part) {}
 
   /// Adds the changes of the next block, until the part has `most`. False if the part ends in the block.
   bool AddBlock(Slot slot, const Changes& changes, std::size_t most);
@@ -46,6 +50,7 @@ class ChangeFinder {
   [[nodiscard]] bool IsSent(Revision revision, std::uint32_t place) const;
 
   const api::RangeCall* call_;
+  const KeyFilter* filter_;
   std::size_t most_bytes_;
   ReadPiece read_;
   api::RangePart* part_;

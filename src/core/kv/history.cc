@@ -28,7 +28,8 @@ Entry Shown(const api::RangeCall& call, Entry entry) {
 
 }  // namespace
 
-Result<api::RangePart> History::Read(const api::RangeCall& call, const PartLimits& limits) {
+Result<api::RangePart> History::Read(const api::RangeCall& call, const PartLimits& limits,
+                                     const KeyFilter& filter) {
   limits_ = limits;
   Forget();
   read_blocks_ = read_bytes_ = 0;
@@ -44,7 +45,7 @@ Result<api::RangePart> History::Read(const api::RangeCall& call, const PartLimit
     case api::View::kVersions:
       return ReadVersions(call);
     case api::View::kChanges:
-      return ReadChanges(call);
+      return ReadChanges(call, filter);
     case api::View::kPresent:
       break;
   }
@@ -67,9 +68,15 @@ Result<const Changes*> History::ChangesIn(Slot slot) {
 
 void History::Forget() {
   pieces_.clear();
-  while (told_bytes_ > limits_.kept_bytes && told_.size() > 1) {
-    told_bytes_ -= told_.begin()->second.bytes;
-    told_.erase(told_.begin());
+  const Slot unfinished = std::exchange(unfinished_, 0);
+  for (auto old = told_.begin();
+       told_bytes_ > limits_.kept_bytes && std::next(old) != told_.end();) {
+    if (old->first == unfinished) {
+      ++old;
+    } else {
+      told_bytes_ -= old->second.bytes;
+      old = told_.erase(old);
+    }
   }
 }
 
@@ -269,14 +276,14 @@ Slot History::SlotAfter(Revision revision) const {
   return low;
 }
 
-Result<api::RangePart> History::ReadChanges(const api::RangeCall& call) {
+Result<api::RangePart> History::ReadChanges(const api::RangeCall& call, const KeyFilter& filter) {
   api::RangePart part{.slot = machine_->applied(), .compacted = Compacted()};
   part.revision = std::max(call.revision, Revision{1});
   if (call.revision >= machine_->revision()) {
     part.place = call.place;  // The caller may have it from a node that is ahead.
     return part;
   }
-  const Result<std::vector<Found>> found = FindChanges(call, &part);
+  const Result<std::vector<Found>> found = FindChanges(call, filter, &part);
   if (!found.ok()) {
     return found.status();
   }
@@ -458,13 +465,14 @@ Result<Entry> History::PreviousOf(const Found& change, Replaced replaced, Slot s
 }
 
 Result<std::vector<History::Found>> History::FindChanges(const api::RangeCall& call,
+                                                         const KeyFilter& filter,
                                                          api::RangePart* part) {
   // Half of the blocks' bytes are left for counting back.
   const auto has_room = [this] { return 2 * read_bytes_ < limits_.block_bytes; };
   const auto read_piece = [&](Slot slot, std::size_t number) {
     return pieces_.empty() || has_room() ? &PieceOf(slot, number) : nullptr;
   };
-  ChangeFinder finder(&call, limits_.bytes, read_piece, part);
+  ChangeFinder finder(&call, &filter, limits_.bytes, read_piece, part);
   for (Slot slot = SlotAfter(call.revision); slot <= machine_->applied() && has_room(); ++slot) {
     const Result<Told*> told = Tell(slot);
     if (!told.ok()) {
@@ -474,6 +482,7 @@ Result<std::vector<History::Found>> History::FindChanges(const api::RangeCall& c
     const std::size_t most =
         std::min(limits_.entries, is_cheap ? limits_.entries : limits_.counted_back);
     if (!finder.AddBlock(slot, told.value()->changes, most)) {
+      unfinished_ = slot;
       break;
     }
   }
@@ -483,6 +492,8 @@ Result<std::vector<History::Found>> History::FindChanges(const api::RangeCall& c
 Status History::FindAges(const std::vector<Place>& places) {
   std::unordered_map<std::string_view, Age> keys;
   Slot first = machine_->applied() + 1;
+  const Store& store = machine_->store();
+  const std::uint64_t load_until = store.table().loaded_bytes() + kMostLoadedBytes;
   for (const auto& [slot, i] : places) {
     Told& told = told_.at(slot);
     const Change& change = told.changes.all()[i];
@@ -495,6 +506,13 @@ Status History::FindAges(const std::vector<Place>& places) {
       told.ages[i] = put->AgeAfterPut();
     } else if (slot <= index_->slot()) {
       told.ages = index_->AgesIn(slot, told.changes);
+    } else if (const auto head = slot + limits_.blocks < machine_->applied() &&
+                                         store.table().loaded_bytes() < load_until
+                                     ? store.GetHead(change.key)
+                                     : std::nullopt;
+               head && (change.revision == head->revision || change.revision == head->created)) {
+      // The state knows the first and the last put of a key, so they need no long count.
+      told.ages[i] = {head->created, change.revision == head->revision ? head->version : 1};
     } else {
       keys.try_emplace(change.key);
       first = std::min(first, slot);

@@ -66,9 +66,10 @@ class History {
   /// `read` is passed on. Unavailable if the index must first reach the slot that the state has applied;
   /// a call for recent changes may also succeed when it is repeated.
   /// Compacted below the base, even if the call goes on. Errors of the base are passed on, too.
-  /// Requires: the view is not kPresent.
+  /// `filter` narrows the range of a kChanges. Requires: the view is not kPresent.
   [[nodiscard]] Result<api::RangePart> Read(const api::RangeCall& call,
-                                            const PartLimits& limits = {});
+                                            const PartLimits& limits = {},
+                                            const KeyFilter& filter = nullptr);
 
  private:
   /// A block that was read, and what it changed.
@@ -90,9 +91,11 @@ class History {
 
   [[nodiscard]] Result<api::RangePart> ReadAt(const api::RangeCall& call);
   [[nodiscard]] Result<api::RangePart> ReadVersions(const api::RangeCall& call);
-  [[nodiscard]] Result<api::RangePart> ReadChanges(const api::RangeCall& call);
+  [[nodiscard]] Result<api::RangePart> ReadChanges(const api::RangeCall& call,
+                                                   const KeyFilter& filter);
   /// Finds the changes of the first part, and sets where the part ends.
   [[nodiscard]] Result<std::vector<Found>> FindChanges(const api::RangeCall& call,
+                                                       const KeyFilter& filter,
                                                        api::RangePart* part);
   /// Gives the entries of these changes their previous ones, and ends the part where that is too much.
   [[nodiscard]] Status AddPrevious(const api::RangeCall& call, const std::vector<Found>& found,
@@ -118,7 +121,7 @@ class History {
   [[nodiscard]] const Piece& PieceOf(Slot slot, std::size_t number);
   /// Reads the block, unless this object still has it.
   [[nodiscard]] Result<Told*> Tell(Slot slot);
-  /// Forgets the oldest blocks that are more than what is kept between calls.
+  /// Forgets the oldest blocks that are more than what is kept between calls, except `unfinished_`.
   void Forget();
   [[nodiscard]] bool HasToldEnough() const;
   /// The entry of a version, with its value from its block.
@@ -137,6 +140,8 @@ class History {
   BaseEntries base_;
   std::map<Slot, Told> told_;
   std::size_t told_bytes_ = 0;
+  Slot unfinished_ =
+      0;  // The last part of changes has ended in this block, so the next one needs it.
   std::map<Place, std::unique_ptr<const Piece>> pieces_;  // of this part, by slot and number
   PartLimits limits_;                                     // of this part
   std::size_t read_blocks_ = 0;

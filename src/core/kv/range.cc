@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "api/transaction_format.h"
+#include "core/kv/change_finder.h"
 
 namespace cairn::kv {
 namespace {
@@ -73,16 +74,10 @@ class PartReader {
     bool goes_on = true;
     const auto add = [&](const EntryView& entry) {
       // A member may belong to another lease by now.
-      goes_on = HeadOf(entry).lease != range_.lease || Add(entry);
-      return false;
+      return goes_on = HeadOf(entry).lease != range_.lease || Add(entry);
     };
-    for (const std::string& key : members) {
-      ScanEntries(table_, key, api::KeyAfter(key), add);
-      if (!goes_on) {
-        return {};
-      }
-    }
-    return gave_up.empty() ? rest : gave_up.substr(prefix.size());
+    ScanEntriesOfKeys(table_, members, add);
+    return !goes_on ? std::string() : gave_up.empty() ? rest : gave_up.substr(prefix.size());
   }
 
   static RecordHead HeadOf(const EntryView& entry) {
@@ -193,6 +188,36 @@ api::RangePart ReadRange(const StateMachine& machine, const api::RangeCall& rang
 api::RangePart ReadRange(const TableView& table, const ReadPoint& at, const api::RangeCall& range,
                          const PartLimits& limits) {
   return PartReader(table, range, limits).Read(at, nullptr);
+}
+
+Result<api::RangePart> ReadKeys(
+    const api::RangeCall& range, const PartLimits& limits,
+    const std::function<Result<api::RangePart>(const api::RangeCall&)>& read,
+    const std::function<bool()>& time_is_up) {
+  api::RangeCall one{
+      .stale = true, .view = api::View::kAt, .revision = range.revision, .goes_on = range.goes_on};
+  api::RangePart part{.revision = range.revision};
+  std::size_t bytes = 0;
+  for (const std::string& key : range.keys) {
+    if (!IsIn(range, key)) {  // Only the range was checked against the caller's rights.
+      return Status::Usage("a key lies outside the range");
+    }
+    one.from = key;
+    one.to.assign(key).push_back('\0');
+    Result<api::RangePart> found = read(one);
+    if (!found.ok()) {
+      return found;
+    }
+    api::RangePart single = std::move(found).value();
+    for (api::Entry& entry : single.entries) {
+      bytes += entry.key.size() + entry.value.size();
+      part.entries.push_back(std::move(entry));
+    }
+    if (++part.count == limits.entries || bytes >= limits.bytes || time_is_up()) {
+      break;
+    }
+  }
+  return part;
 }
 
 api::Answer ReadTransaction(StateMachine* machine, std::string_view encoded, bool* is_cut) {

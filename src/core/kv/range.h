@@ -1,6 +1,8 @@
 #pragma once
 // Ranges of keys, read part by part.
 
+#include <functional>
+
 #include "api/call.h"
 #include "core/kv/part_limits.h"
 #include "core/kv/state_machine.h"
@@ -24,6 +26,13 @@ struct ReadPoint {
 /// Reads the first part from the present state.
 [[nodiscard]] api::RangePart ReadRange(const StateMachine& machine, const api::RangeCall& range,
                                        const PartLimits& limits = {});
+
+/// Reads the first of RangeCall::keys, within the limits and until the time is up, but at least one. `read`
+/// gets a call for each key, and its first error is returned.
+[[nodiscard]] Result<api::RangePart> ReadKeys(
+    const api::RangeCall& range, const PartLimits& limits,
+    const std::function<Result<api::RangePart>(const api::RangeCall&)>& read,
+    const std::function<bool()>& time_is_up);
 
 /// Returns the answer to RangeCall::transaction. Its code is kUsage if the transaction is invalid or writes.
 /// Sets `is_cut` if the answer leaves entries out.

@@ -66,6 +66,31 @@ std::string ScanSomeEntries(const TableView& table, std::string_view from, std::
   return rest.empty() ? rest : rest.substr(1);
 }
 
+void ScanEntriesOfKeys(const TableView& table, const std::vector<std::string>& keys,
+                       const std::function<bool(const EntryView&)>& visit) {
+  std::size_t next = 0;
+  std::size_t seen = 0;
+  bool goes_on = true;
+  const auto see = [&](const EntryView& entry) {
+    while (keys[next] < entry.key) {
+      ++next;
+    }
+    if (keys[next] == entry.key) {
+      ++next;
+      goes_on = visit(entry);
+    }
+    return goes_on && next < keys.size() && ++seen <= (next + 1) * kEntriesOfALookUp;
+  };
+  if (keys.size() > 1) {
+    (void)ScanSomeEntries(table, keys.front(), api::KeyAfter(keys.back()), see,
+                          {.most_erased = keys.size() * kEntriesOfALookUp});
+  }
+  for (; goes_on && next < keys.size(); ++next) {
+    ScanEntries(table, keys[next], api::KeyAfter(keys[next]),
+                [&](const EntryView& entry) { return goes_on = visit(entry); });
+  }
+}
+
 std::string_view Store::TableKey(std::string_view key) {
   key_.assign(1, kEntryPrefix);
   key_ += key;
@@ -127,6 +152,7 @@ bool Store::DeleteSome(api::KeySpan* keys, KeyBudget* budget,
         return false;
       }
       admitted.emplace_back(entry.key);
+      undo_log_.NoteScanned(*table_, TableKey(entry.key), entry.record);
       return true;
     };
     if (auto gave_up =
@@ -135,7 +161,7 @@ bool Store::DeleteSome(api::KeySpan* keys, KeyBudget* budget,
       rest = std::move(gave_up);
     }
     for (const std::string& key : admitted) {
-      Erase(key);
+      table_->Erase(TableKey(key));
     }
     if (!rest) {
       break;

@@ -48,6 +48,11 @@ void ScanEntries(const TableView& table, std::string_view from, std::string_view
                                           const std::function<bool(const EntryView& entry)>& visit,
                                           TableView::Some how);
 
+/// Like ScanEntries, but only for these keys. One scan reads them as long as they lie close together.
+/// Requires: the keys ascend.
+void ScanEntriesOfKeys(const TableView& table, const std::vector<std::string>& keys,
+                       const std::function<bool(const EntryView& entry)>& visit);
+
 class Store {
  public:
   /// The table is not owned and must outlive this object.

@@ -7,8 +7,8 @@ namespace {
 
 /// ChangedSince passes all of these in one turn.
 constexpr std::size_t kMostUndos = 16'384;
-/// A longer delete empties the log: it must not read each of its keys again.
-constexpr std::size_t kMostUndosOfARevision = 512;
+/// A revision that needs more reads of the table empties the log.
+constexpr std::size_t kMostReadsOfARevision = 512;
 constexpr std::size_t kUndosFreedAtATime = 256;
 
 /// A large record counts several times its size, because writes of large values already take a node close
@@ -43,17 +43,33 @@ void UndoLog::BeginRevision(Revision revision) {
     floor_ = revision - 1;
   }
   if (std::exchange(revision_, revision) != revision) {
-    changes_ = 0;
+    reads_ = 0;
   }
 }
 
 void UndoLog::Note(const Table& table, std::string_view key, bool is_put) {
-  if (limit_ == 0 || floor_ == revision_ || ++changes_ > kMostUndosOfARevision) {
-    floor_ = revision_;  // The older entries are freed by later calls.
-    return;
+  if (Admit(/*needs_read=*/true)) {
+    Add({revision_, is_put, std::string(key), table.Get(key)});
   }
-  log_.push_back(
-      std::make_shared<const Undo>(Undo{revision_, is_put, std::string(key), table.Get(key)}));
+}
+
+void UndoLog::NoteScanned(const Table& table, std::string_view key, std::string_view record) {
+  if (Admit(/*needs_read=*/false)) {
+    Add({revision_, false, std::string(key),
+         IsSeparate(record) ? table.LoadRecord(key, record) : std::string(record)});
+  }
+}
+
+bool UndoLog::Admit(bool needs_read) {
+  reads_ += needs_read ? 1 : 0;
+  if (limit_ == 0 || reads_ > kMostReadsOfARevision) {
+    floor_ = revision_;  // The older entries are freed by later calls.
+  }
+  return floor_ != revision_;
+}
+
+void UndoLog::Add(Undo undo) {
+  log_.push_back(std::make_shared<const Undo>(std::move(undo)));
   bytes_ += WeightOf(*log_.back());
   while (bytes_ > limit_ || log_.size() > kMostUndos) {
     DropOldest();
@@ -71,10 +87,12 @@ const UndoLog::Undo* UndoLog::Find(Revision revision, std::string_view key, bool
   if (revision <= floor_) {
     return nullptr;
   }
-  for (auto undo = std::ranges::lower_bound(log_, revision, {}, RevisionOfUndo);
-       undo != log_.end() && (*undo)->revision == revision; ++undo) {
-    if ((*undo)->is_put == is_put && (*undo)->key == key &&
-        std::exchange(found, undo->get()) != nullptr) {
+  const auto undos = std::ranges::equal_range(log_, revision, {}, RevisionOfUndo);
+  if (undos.size() > kMostReadsOfARevision) {
+    return nullptr;  // A search for each of its keys would take quadratic time.
+  }
+  for (const std::shared_ptr<const Undo>& undo : undos) {
+    if (undo->is_put == is_put && undo->key == key && std::exchange(found, undo.get()) != nullptr) {
       return nullptr;
     }
   }

@@ -42,8 +42,11 @@ class UndoLog {
   void BeginRevision(Revision revision);
   /// Call it before the key is put or erased.
   void Note(const Table& table, std::string_view key, bool is_put);
+  /// Like Note for a key that will be erased, during the scan that has found its record.
+  void NoteScanned(const Table& table, std::string_view key, std::string_view record);
 
-  /// Returns the put or the delete of the key at that revision. Null if the log lacks it, or has two.
+  /// Returns the put or the delete of the key at that revision. Null if the log lacks it or has two,
+  /// and if the revision is large.
   [[nodiscard]] const Undo* Find(Revision revision, std::string_view key, bool is_put) const;
   /// Returns what has changed after the revision, of one key or else of all. Nothing if the log does not
   /// reach back that far.
@@ -51,14 +54,17 @@ class UndoLog {
                                                     std::optional<std::string_view> key = {}) const;
 
  private:
+  /// Returns whether the next change is logged. If not, the log begins after its revision.
+  [[nodiscard]] bool Admit(bool needs_read);
+  void Add(Undo undo);
   void DropOldest();
 
   std::size_t limit_ = 0;
   std::size_t bytes_ = 0;
   std::deque<std::shared_ptr<const Undo>> log_;
-  Revision revision_ = 0;    // of the changes that are being made
-  std::size_t changes_ = 0;  // that it has so far
-  Revision floor_ = 0;       // the log has all changes after this revision
+  Revision revision_ = 0;  // of the changes that are being made
+  std::size_t reads_ = 0;  // of the table, for that revision
+  Revision floor_ = 0;     // the log has all changes after this revision
 };
 
 /// The entries of the store as they were at an earlier revision. Other rows are those of the present.

@@ -155,8 +155,8 @@ Result<CallerPtr> Bridge::WhoShows(const net::http::Request& request) const {
   return Status::Denied(line);
 }
 
-Bridge::Ticket Bridge::Send(const CallerPtr& caller, const api::CallBody& call, bool has_room,
-                            Receiver* receiver) {
+Bridge::Ticket Bridge::Send(const CallerPtr& caller, const void* connection,
+                            const api::CallBody& call, bool has_room, Receiver* receiver) {
   LoopSide& side = loop_side_;
   InboundCall inbound{.address = {},
                       .body = call,
@@ -164,7 +164,8 @@ Bridge::Ticket Bridge::Send(const CallerPtr& caller, const api::CallBody& call, 
                       .awaits_apply = options_.awaits_apply,
                       .needs_authors = options_.needs_authors,
                       .takes_large_parts = options_.takes_large_parts,
-                      .awaits_catch_up = true};
+                      .awaits_catch_up = true,
+                      .connection = connection};
   if (side.free.empty()) {
     side.open.emplace_back();
     side.free.push_back(side.open.size() - 1);
@@ -210,15 +211,15 @@ void Bridge::Withdraw(Ticket ticket) {
     return;
   }
   ++side.withdrawn;
-  side.mail.notices.push_back({open.address, true});
+  side.mail.notices.push_back({open.address, std::nullopt});
   DispatchSoon();
 }
 
-void Bridge::Hurry(Ticket ticket) {
+void Bridge::Hurry(Ticket ticket, Revision revision) {
   const ReturnAddress& address = loop_side_.open[ticket].address;
   if (const auto call = loop_side_.waiting.find(address.call_id);
       call == loop_side_.waiting.end()) {
-    loop_side_.mail.notices.push_back({address, false});
+    loop_side_.mail.notices.push_back({address, revision});
     DispatchSoon();
   } else if (auto* range = std::get_if<api::RangeCall>(&call->second.body)) {
     range->wait_ms = 0;
@@ -274,6 +275,12 @@ void Bridge::Deliver() {
   }
   std::size_t crossed = 0;
   for (Returned& returned : side.replies) {
+    if (returned.progress != 0) {
+      if (Receiver* const receiver = side.open[returned.ticket].receiver) {
+        receiver->ReceiveProgress(returned.progress);
+      }
+      continue;
+    }
     const LoopSide::Open open = std::exchange(side.open[returned.ticket], {});
     side.free.push_back(returned.ticket);
     side.write_bytes -= open.address.bytes;
@@ -346,9 +353,10 @@ void Bridge::Collect() {
     node_.open[call.address.connection] = {.id = call.address.call_id};
     node_.calls.push_back(std::move(call));
   }
-  for (const auto& [call, withdraws] : node_.mail.notices) {
+  for (const auto& [call, hurries_to] : node_.mail.notices) {
     if (NodeSide::Open& open = node_.open[call.connection]; open.id == call.call_id) {
-      open.withdrawn = open.withdrawn || withdraws;
+      open.withdrawn = open.withdrawn || !hurries_to;
+      open.hurries_to = hurries_to.value_or(0);
       if (!std::exchange(open.hurried, true)) {
         node_.hurried.push_back(call);
       }
@@ -402,6 +410,27 @@ void Bridge::ListInterrupted(std::vector<ReturnAddress>* calls) {
   calls->insert(calls->end(), node_.hurried.begin(), node_.hurried.end());
 }
 
+void Bridge::ReportIdleWatches(Revision revision,
+                               const std::function<bool(const ReturnAddress&)>& is_waiting) {
+  std::erase_if(node_.hurried, [&](const ReturnAddress& call) {
+    NodeSide::Open& open = node_.open[call.connection];
+    if (open.id != call.call_id || open.withdrawn || open.hurries_to > revision ||
+        !is_waiting(call)) {
+      return false;
+    }
+    open.hurried = false;
+    node_.replies.push_back({.ticket = call.connection, .reply = {}, .progress = revision});
+    return true;
+  });
+}
+
+InboundCall Bridge::FairQueue::Pop() {
+  auto next = calls_.upper_bound(last_);
+  next = next == calls_.end() ? calls_.begin() : next;
+  last_ = next->first;
+  return std::move(calls_.extract(next).mapped());
+}
+
 bool Bridge::IsAhead() const { return crossing_bytes_ >= kMostCrossingBytes; }
 
 bool Bridge::CanReply(const ReturnAddress& /*to*/) const { return !IsAhead() && !delays(); }
@@ -413,10 +442,10 @@ bool Bridge::CanServeDeferred() const {
 void Bridge::ServeDeferred(const std::function<std::size_t(InboundCall&)>& serve,
                            const std::function<bool()>& time_is_up) {
   for (std::size_t bytes = 0; CanServeDeferred() && bytes < kPaidBytesATurn && !time_is_up();) {
-    const bool has_waited = !node_.parked.empty() && !crowded();
-    std::deque<InboundCall>& queue = has_waited ? node_.parked : node_.owed;
-    InboundCall call = std::move(queue.front());
-    queue.pop_front();
+    node_.prefers_parked = !node_.prefers_parked;
+    const bool has_waited =
+        !node_.parked.empty() && !crowded() && (node_.prefers_parked || node_.owed.empty());
+    InboundCall call = (has_waited ? node_.parked : node_.owed).Pop();
     const CallerPtr before = call.caller;
     if (!Admit(&call)) {
       continue;
@@ -427,7 +456,7 @@ void Bridge::ServeDeferred(const std::function<std::size_t(InboundCall&)>& serve
     if (!allowed.ok()) {
       Return(call.address, api::AnswerOf(allowed));
     } else if (!has_waited && NeedsRoom(call) && (crowded() || !node_.parked.empty())) {
-      node_.parked.push_back(std::move(call));
+      node_.parked.Push(std::move(call));
     } else {
       bytes += serve(call);
     }

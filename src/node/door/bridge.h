@@ -5,6 +5,7 @@
 //
 // The bridge bounds the bytes of open calls, and those of the replies that nobody has consumed yet. A call
 // beyond a bound waits for room before any work is done for it; it never fails for lack of room.
+// The node serves the reads of different client connections in turn.
 
 #include <atomic>
 #include <cstddef>
@@ -49,6 +50,8 @@ class Bridge : public Door {
     virtual ~Receiver() = default;
     /// The receiver must pass `bytes` to Release when it has consumed the reply.
     virtual void Receive(api::ReplyBody&& reply, std::size_t bytes) = 0;
+    /// The open call, which was hurried, has no change up to this revision. It stays open.
+    virtual void ReceiveProgress(Revision /*revision*/) {}
   };
   /// Names an open call.
   using Ticket = std::size_t;
@@ -80,12 +83,12 @@ class Bridge : public Door {
   [[nodiscard]] Result<CallerPtr> WhoShows(const net::http::Request& request) const;
   /// The node serves the call with the rights that the caller has then. `has_room`: the receiver has made
   /// room for the reply, so the call does not wait for other receivers, which may be waiting for that room.
-  [[nodiscard]] Ticket Send(const CallerPtr& caller, const api::CallBody& call, bool has_room,
-                            Receiver* receiver);
+  [[nodiscard]] Ticket Send(const CallerPtr& caller, const void* connection,
+                            const api::CallBody& call, bool has_room, Receiver* receiver);
   /// The receiver gets no reply. The node skips the call unless it has begun to serve it.
   void Withdraw(Ticket ticket);
-  /// A watch waits no longer for changes.
-  void Hurry(Ticket ticket);
+  /// A watch waits no longer for changes, unless the node can report that it has none up to `revision`.
+  void Hurry(Ticket ticket, Revision revision);
   void Release(std::size_t bytes);
   /// The replies that are not released have reached their bound, so that reads wait.
   [[nodiscard]] bool crowded() const { return reply_bytes_ >= options_.most_reply_bytes; }
@@ -106,9 +109,11 @@ class Bridge : public Door {
   void SetFormed(const Hash& /*block_1*/) override {}
   void SetFacts(const NodeFacts& facts) override;
   void ListInterrupted(std::vector<ReturnAddress>* calls) override;
+  void ReportIdleWatches(Revision revision,
+                         const std::function<bool(const ReturnAddress&)>& is_waiting) override;
   [[nodiscard]] bool CanReply(const ReturnAddress& /*to*/) const override;
   void ReserveReply(ReturnAddress* /*to*/, std::size_t /*bytes*/) override {}
-  void Defer(InboundCall call) override { node_.owed.push_back(std::move(call)); }
+  void Defer(InboundCall call) override { node_.owed.Push(std::move(call)); }
   void ServeDeferred(const std::function<std::size_t(InboundCall&)>& serve,
                      const std::function<bool()>& time_is_up) override;
   [[nodiscard]] bool CanServeDeferred() const override;
@@ -121,12 +126,24 @@ class Bridge : public Door {
   // is the size of a write, and `awaited` is not 0 if the receiver has room.
   struct Notice {
     ReturnAddress call;
-    bool withdraws = false;  // otherwise it hurries
+    std::optional<Revision> hurries_to;  // Nothing: it withdraws the call.
   };
   struct Returned {
     Ticket ticket = 0;
     api::ReplyBody reply;
     std::size_t bytes = 0;
+    Revision progress = 0;  // If it is not 0, there is no reply, and the call stays open.
+  };
+  /// Returns the oldest call of each client connection in turn.
+  class FairQueue {
+   public:
+    void Push(InboundCall call) { calls_.emplace(call.connection, std::move(call)); }
+    [[nodiscard]] InboundCall Pop();
+    [[nodiscard]] bool empty() const { return calls_.empty(); }
+
+   private:
+    std::multimap<const void*, InboundCall> calls_;
+    const void* last_ = nullptr;
   };
   struct Mail {
     std::vector<InboundCall> calls;
@@ -152,12 +169,14 @@ class Bridge : public Door {
       std::uint64_t id = 0;  // 0: answered
       bool withdrawn = false;
       bool hurried = false;
+      Revision hurries_to = 0;
     };
     std::vector<Open> open;  // by ticket
     Mail mail;
     std::deque<InboundCall> calls;
-    std::deque<InboundCall> owed;
-    std::deque<InboundCall> parked;  // until there is room for their replies
+    FairQueue owed;
+    FairQueue parked;             // until there is room for their replies
+    bool prefers_parked = false;  // The two queues take turns.
     std::vector<ReturnAddress> hurried;
     std::vector<Returned> replies;
   };

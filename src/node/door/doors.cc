@@ -115,6 +115,16 @@ void Doors::ListInterrupted(std::vector<ReturnAddress>* calls) {
   }
 }
 
+void Doors::ReportIdleWatches(Revision revision,
+                              const std::function<bool(const ReturnAddress&)>& is_waiting) {
+  for (std::size_t at = 0; at < doors_.size(); ++at) {
+    doors_[at]->ReportIdleWatches(revision, [at, &is_waiting](ReturnAddress call) {
+      call.port = at;
+      return is_waiting(call);
+    });
+  }
+}
+
 bool Doors::CanReply(const ReturnAddress& to) const { return doors_[to.port]->CanReply(to); }
 
 void Doors::ReserveReply(ReturnAddress* to, std::size_t bytes) {

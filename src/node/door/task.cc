@@ -28,9 +28,10 @@ constexpr Micros kSlowestWrite = 32 * kSecond;
 
 }  // namespace
 
-Task::Task(Runner* runner, CallerPtr caller, bool has_deadline)
+Task::Task(Runner* runner, CallerPtr caller, const void* connection, bool has_deadline)
     : runner_(runner),
       caller_(std::move(caller)),
+      connection_(connection),
       has_deadline_(has_deadline),
       place_(runner->tasks_.size()) {
   runner_->tasks_.push_back({this});
@@ -61,9 +62,9 @@ void Task::Resume() {
   }
 }
 
-bool Task::Hurry() {
+bool Task::Hurry(Revision revision) {
   if (ticket_) {
-    runner_->bridge_->Hurry(*ticket_);
+    runner_->bridge_->Hurry(*ticket_, revision);
   }
   return ticket_.has_value();
 }
@@ -84,6 +85,7 @@ void Task::Stop() {
 }
 
 void Task::Withdraw() {
+  reports_progress_ = false;
   if (const auto ticket = std::exchange(ticket_, std::nullopt)) {
     runner_->bridge_->Withdraw(*ticket);
   }
@@ -103,11 +105,18 @@ void Task::Abort() {
 
 void Task::Receive(api::ReplyBody&& reply, std::size_t bytes) {
   ticket_.reset();
+  reports_progress_ = false;
   held_ += bytes;
   op_->Take(std::move(reply));
   if (!told_) {
     runner_->Ready(this);
   }
+}
+
+void Task::ReceiveProgress(Revision revision) {
+  progress_ = revision;
+  reports_progress_ = true;
+  runner_->Ready(this);
 }
 
 bool Task::IsSlowButAlive(Micros now) const {
@@ -138,10 +147,10 @@ std::optional<Task::Event> Task::Step(Micros now) {
   }
   if (step.kind == ops::Step::Kind::kCall) {
     waits_since_ = now;
-    ticket_ = runner_->bridge_->Send(caller_, *step.call, is_paced_, this);
+    ticket_ = runner_->bridge_->Send(caller_, connection_, *step.call, is_paced_, this);
   }
   runner_->WakeAt(this, step.until);
-  return std::nullopt;
+  return std::exchange(reports_progress_, false) ? std::optional(Event::kProgress) : std::nullopt;
 }
 
 void Task::Wake(Micros now, bool excused) {
@@ -199,10 +208,14 @@ void Runner::Work() {
     now = Loop::now();
   }
   ready_.erase(ready_.begin(), ready_.begin() + static_cast<std::ptrdiff_t>(done));
-  for (Task* const task : ready_) {
-    if (task != nullptr) {
-      task->ready_place_ -= done;
-    }
+  std::erase(ready_, nullptr);
+  if (!ready_.empty()) {
+    // Small replies overtake a backlog of large ones, but never the oldest.
+    std::stable_partition(ready_.begin() + 1, ready_.end(),
+                          [](const Task* task) { return task->held_ == 0; });
+  }
+  for (std::size_t place = 0; place < ready_.size(); ++place) {
+    ready_[place]->ready_place_ = place;
   }
   works_ = !ready_.empty();
   if (works_) {

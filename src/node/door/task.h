@@ -32,14 +32,17 @@ class Runner;
 class Task final : private Bridge::Receiver {
  public:
   enum class Event : std::uint8_t {
-    kOutput,  ///< The op has output. It rests until Resume.
-    kEnd,     ///< The op has ended; see its status.
+    kOutput,    ///< The op has output. It rests until Resume.
+    kEnd,       ///< The op has ended; see its status.
+    kProgress,  ///< See Hurry. The op goes on.
   };
   /// It may destroy the task and the op, or run another op.
   using Then = std::function<void(Event event)>;
 
   /// The runner must outlive the task. `has_deadline`: the owner ends the task at its client's deadline.
-  Task(Runner* runner, CallerPtr caller, bool has_deadline = false);
+  /// Tasks with different values of `connection` take turns at the node.
+  Task(Runner* runner, CallerPtr caller, const void* connection = nullptr,
+       bool has_deadline = false);
   /// Withdraws the open call, so that the op sends nothing more. It does not touch the op.
   ~Task() override;
   Task(const Task&) = delete;
@@ -54,13 +57,15 @@ class Task final : private Bridge::Receiver {
   /// wait for that memory, an op that rests for seconds is cancelled, and ends. Only a task that has never
   /// had an output waits so; until then its consumer must not keep room that other consumers wait for.
   void Resume();
-  /// The node answers the open call of a watch now, as if its time to wait were over.
-  /// False: no call is open.
-  bool Hurry();
+  /// The node answers the open call of a watch now, as if its time to wait were over. If the watch has no
+  /// change up to `revision`, the event kProgress may follow instead. False: no call is open.
+  bool Hurry(Revision revision);
   /// Withdraws the open call and forgets the op. No callback follows.
   void Stop();
 
   [[nodiscard]] const CallerPtr& caller() const { return caller_; }
+  /// With kProgress: the watch has no change up to this revision.
+  [[nodiscard]] Revision progress() const { return progress_; }
   /// The session for the writes of the caller.
   [[nodiscard]] ops::Session* session() const;
 
@@ -69,6 +74,7 @@ class Task final : private Bridge::Receiver {
   static constexpr std::size_t kNowhere = ~std::size_t{0};
 
   void Receive(api::ReplyBody&& reply, std::size_t bytes) override;
+  void ReceiveProgress(Revision revision) override;
   [[nodiscard]] std::optional<Event> Step(Micros now);
   /// Whether the op has waited for long, and the node can still be expected to answer.
   [[nodiscard]] bool IsSlowButAlive(Micros now) const;
@@ -80,12 +86,15 @@ class Task final : private Bridge::Receiver {
 
   Runner* const runner_;
   const CallerPtr caller_;
+  const void* const connection_;
   const bool has_deadline_;
   ops::Op* op_ = nullptr;
   Then then_;
   std::optional<Bridge::Ticket> ticket_;
   std::size_t held_ = 0;       // bytes to release
   std::optional<Event> told_;  // and not yet resumed
+  Revision progress_ = 0;
+  bool reports_progress_ = false;  // kProgress is due for the open call.
   Micros rests_since_ = 0;
   Micros progress_at_ = 0;              // when the op began or last had output
   Micros waits_since_ = 0;              // when it began or last sent a call

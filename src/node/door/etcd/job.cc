@@ -21,7 +21,8 @@ Job::Job(Port* port, Channel* channel, std::unique_ptr<Message> response)
     : port_(port),
       channel_(channel),
       outline_(std::move(response)),
-      task_(port->runner, channel->context().caller, channel->context().has_deadline) {}
+      task_(port->runner, channel->context().caller, channel->context().connection,
+            channel->context().has_deadline) {}
 
 Job::~Job() {
   Keep(0);

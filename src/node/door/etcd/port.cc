@@ -31,7 +31,7 @@ Refusal Port::RefuseWithoutLeader(std::string_view call) const {
   if (bridge().facts().is_intercepted) {
     const api::FaultCall report{.kind = api::FaultCall::Kind::kIntercept,
                                 .interception = std::string(call)};
-    (void)bridge().Send(ThisProgram(), report, /*has_room=*/true, &ignored);
+    (void)bridge().Send(ThisProgram(), nullptr, report, /*has_room=*/true, &ignored);
   }
   return NoLeaderRefusal();
 }

@@ -23,7 +23,7 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
   SnapshotCall(Port* port, std::shared_ptr<Channel> channel)
       : port_(port),
         channel_(std::move(channel)),
-        task_(port->runner, channel_->context().caller) {}
+        task_(port->runner, channel_->context().caller, channel_->context().connection) {}
 
   void Receive(Incoming incoming) override {
     if (std::exchange(has_request_, true)) {

@@ -38,7 +38,7 @@ std::string Translate(const WatchCreateRequest& request, Revision now, ops::Watc
   return {};
 }
 
-Watch::Watch(Runner* runner, CallerPtr caller, const WatchCreateRequest& request,
+Watch::Watch(Runner* runner, const Channel::Context& context, const WatchCreateRequest& request,
              const ops::WatchQuery& query)
     : id(request.watch_id()),
       wants_puts(Lacks(request, WatchCreateRequest::NOPUT)),
@@ -47,11 +47,11 @@ Watch::Watch(Runner* runner, CallerPtr caller, const WatchCreateRequest& request
       takes_fragments(request.fragment()),
       revision(query.after.value_or(ops::Position{}).revision),
       op(query),
-      task(runner, std::move(caller)) {}
+      task(runner, context.caller, context.connection) {}
 
-void Watch::Hurry() {
+void Watch::HurryTo(Revision barrier) {
   // The node knows how far an open call has come, whereas a new one must search the blocks since.
-  if (!task.Hurry()) {
+  if (!task.Hurry(barrier)) {
     op.Hurry();
     task.Resume();
   }

@@ -8,6 +8,7 @@
 
 #include "api/ops/watch.h"
 #include "net/http/loop.h"
+#include "node/door/etcd/channel.h"
 #include "node/door/task.h"
 #include "proto/etcd/etcd.pb.h"
 
@@ -27,16 +28,16 @@ struct Watch {
   };
 
   /// The query is that of Translate.
-  Watch(Runner* runner, CallerPtr caller, const etcdserverpb::WatchCreateRequest& request,
-        const ops::WatchQuery& query);
+  Watch(Runner* runner, const Channel::Context& context,
+        const etcdserverpb::WatchCreateRequest& request, const ops::WatchQuery& query);
 
   /// Consumes the op's output, and returns the events up to revision `last` that pass the filters. As in
   /// etcd, an event has no previous value from below the revision `compacted`.
   [[nodiscard]] etcdserverpb::WatchResponse TakeEvents(Revision last, Revision compacted);
   /// Whether the output is the beginning of a revision that takes several outputs, and nothing else.
   [[nodiscard]] bool BeginsLargeRevision();
-  /// The running op waits no longer for changes.
-  void Hurry();
+  /// Makes the running op report that it has reached the revision, without a wait for changes.
+  void HurryTo(Revision barrier);
 
   const std::int64_t id;
   const bool wants_puts;
@@ -46,7 +47,8 @@ struct Watch {
 
   Revision revision;  ///< All events up to this revision were sent.
   State state = State::kAsking;
-  std::size_t grant = 0;  ///< The stream has reserved so many bytes for the next message.
+  bool is_behind = false;  ///< It has not reached the barrier of its stream.
+  std::size_t grant = 0;   ///< The stream has reserved so many bytes for the next message.
   Micros last_message = net::http::Loop::now();
   ops::Watch op;
   Task task;

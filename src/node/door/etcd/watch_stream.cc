@@ -11,7 +11,6 @@ namespace {
 
 using net::http::Loop;
 
-constexpr std::size_t kMostWatchesOfAStream = 5'000;
 // A larger message needs a reservation.
 constexpr std::size_t kSmallMessageBytes = 64 * 1024;
 // So much is written before the client must have read it.
@@ -181,9 +180,8 @@ void WatchStream::Create(etcdserverpb::WatchCreateRequest* request, Revision now
   message.set_created(true);
   message.set_cancel_reason(
       watches_.contains(id) ? "mvcc: duplicate watch ID provided on the WatchStream"
-      : watches_.size() >= kMostWatchesOfAStream ? "mvcc: the stream has too many watches"
-      : !port_->watches.budget.Allows(caller)    ? "mvcc: the node has too many watches"
-                                                 : Translate(*request, now, &query));
+      : !port_->watches.budget.Allows(caller) ? "mvcc: the node has too many watches"
+                                              : Translate(*request, now, &query));
   if (message.cancel_reason().empty() &&
       !port_->bridge().Allows(channel_->context().caller,
                               api::RangeCall{.from = query.from, .to = query.to})) {
@@ -201,8 +199,8 @@ void WatchStream::Create(etcdserverpb::WatchCreateRequest* request, Revision now
   }
   port_->watches.budget.Take(caller);
   Watch& watch =
-      watches_.try_emplace(id, port_->runner, channel_->context().caller, *request, query)
-          .first->second;
+      watches_.try_emplace(id, port_->runner, channel_->context(), *request, query).first->second;
+  last_start_ = std::max(last_start_, watch.revision);
   Follow(&watch);
   if (barrier_ && *barrier_ < std::max(now, watch.revision)) {
     SetBarrier();  // A lower report would make the client resume this watch before its start.
@@ -215,7 +213,7 @@ void WatchStream::Remove(Watch* watch, Revision revision, Response* message) {
     stalled_.erase(std::ranges::find(stalled_, id, &Stalled::id));
   }
   granted_ -= watch->grant;
-  behind_.erase(id);
+  SetBehind(watch, false);
   watches_.erase(id);
   port_->watches.budget.Release(channel_->context().caller.get());
   message->set_canceled(true);
@@ -226,11 +224,12 @@ void WatchStream::Follow(Watch* watch, bool at_once) {
   watch->pause.Cancel();
   if (barrier_ && watch->revision >= *barrier_) {
     watch->state = Watch::State::kResting;
+    resting_.push_back(watch->id);
     granted_ -= std::exchange(watch->grant, 0);
     return;
   }
   if (barrier_) {
-    behind_.insert(watch->id);
+    SetBehind(watch, true);
   }
   watch->op.Restart({.revision = watch->revision});
   if (at_once || barrier_) {
@@ -246,6 +245,11 @@ void WatchStream::Run(Watch* watch) {
 
 void WatchStream::Take(Watch* watch, Task::Event event) {
   const auto self = shared_from_this();
+  if (event == Task::Event::kProgress) {
+    const Revision idle = watch->task.progress();
+    Reach(watch, std::max(watch->revision, std::min(idle, barrier_.value_or(idle))));
+    return Advance();
+  }
   watch->task.Stop();
   const std::size_t grant = std::exchange(watch->grant, 0);
   granted_ -= grant;
@@ -307,7 +311,8 @@ void WatchStream::TakeChanges(Watch* watch, std::size_t grant) {
   Send(watch->id, std::min(last, StoreRevision()), &message);
   Reach(watch, last);
   watch->last_message = now;
-  const Micros pause = port_->watches.pace.Next(now);
+  // A pause pays only while writes go on, whose events it can gather.
+  const Micros pause = last < StoreRevision() ? port_->watches.pace.Next(now) : 0;
   if (bytes > kSmallMessageBytes / 2) {
     Stall(watch, bytes);  // Its next message probably needs a reservation.
   } else if (pause == 0 || barrier_) {
@@ -384,8 +389,13 @@ void WatchStream::TakeLarge() {
 void WatchStream::Reach(Watch* watch, Revision revision) {
   watch->revision = revision;
   if (barrier_ && revision >= *barrier_) {
-    behind_.erase(watch->id);
+    SetBehind(watch, false);
   }
+}
+
+void WatchStream::SetBehind(Watch* watch, bool is_behind) {
+  behind_ -= std::exchange(watch->is_behind, is_behind) ? 1 : 0;
+  behind_ += is_behind ? 1 : 0;
 }
 
 bool WatchStream::MaySend(std::size_t bytes, std::size_t grant) const {
@@ -401,8 +411,10 @@ void WatchStream::Stall(Watch* watch, std::size_t bytes) {
 
 void WatchStream::SetBarrier(Micros waited) {
   const Revision revision = StoreRevision();
-  const bool is_early = std::ranges::any_of(
-      watches_, [revision](const auto& entry) { return entry.second.revision > revision; });
+  const bool is_early =
+      last_start_ > revision && std::ranges::any_of(watches_, [revision](const auto& entry) {
+        return entry.second.revision > revision;
+      });
   const Micros pause = is_early ? std::clamp(waited, kFirstPoll, kBarrierTime) : kBarrierTime;
   barrier_timer_ =
       port_->bridge().loop().After(pause, [this, waited = is_early ? waited + pause : 0] {
@@ -413,13 +425,17 @@ void WatchStream::SetBarrier(Micros waited) {
     return LiftBarrier();
   }
   barrier_ = revision;
+  std::erase_if(resting_, [this, revision](Id id) {
+    const auto found = watches_.find(id);
+    return found == watches_.end() || found->second.revision < revision;
+  });
   for (auto& [id, watch] : watches_) {
     if (watch.revision >= revision) {
       continue;
     }
-    behind_.insert(id);
+    SetBehind(&watch, true);
     if (watch.state == Watch::State::kAsking) {
-      watch.Hurry();
+      watch.HurryTo(revision);
     } else if (watch.state != Watch::State::kStalled) {
       Follow(&watch);
     }
@@ -427,7 +443,7 @@ void WatchStream::SetBarrier(Micros waited) {
 }
 
 void WatchStream::TellProgress() {
-  while (barrier_ && behind_.empty() && !large_) {
+  while (barrier_ && behind_ == 0 && !large_) {
     Response message;
     Send(-1, *barrier_, &message);
     barrier_timer_.Cancel();
@@ -437,10 +453,13 @@ void WatchStream::TellProgress() {
 
 void WatchStream::LiftBarrier() {
   barrier_.reset();
-  behind_.clear();
-  for (auto& [id, watch] : watches_) {
-    if (watch.state == Watch::State::kResting) {
-      Follow(&watch);
+  for (auto next = watches_.begin(); behind_ > 0 && next != watches_.end(); ++next) {
+    SetBehind(&next->second, false);
+  }
+  for (const Id id : std::exchange(resting_, {})) {
+    if (const auto found = watches_.find(id);
+        found != watches_.end() && found->second.state == Watch::State::kResting) {
+      Follow(&found->second);
     }
   }
 }

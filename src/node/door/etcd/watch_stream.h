@@ -8,7 +8,7 @@
 // Progress. A client resumes every watch after the revision of a progress report, so the report must lie
 // neither below an event that was sent nor above one that is still to come. A request for progress therefore
 // sets a barrier at the store's revision. The watches that are behind it catch up without waiting for
-// changes, and no watch sends an event beyond it until the report is out. The report must not lie before
+// changes; for an idle one, the node only confirms that it has none. No watch sends an event beyond it until the report is out. The report must not lie before
 // the start of a watch either, so the barrier is not set until the store has reached all starts.
 
 #include <cstddef>
@@ -17,7 +17,7 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
+#include <vector>
 
 #include "node/door/etcd/channel.h"
 #include "node/door/etcd/port.h"
@@ -81,6 +81,7 @@ class WatchStream final : public Receiver, public std::enable_shared_from_this<W
   void TakeLarge();
   /// The watch has sent all events up to this revision.
   void Reach(Watch* watch, Revision revision);
+  void SetBehind(Watch* watch, bool is_behind);
   [[nodiscard]] bool MaySend(std::size_t bytes, std::size_t grant) const;
   /// The watch goes on when there is room for a message of about this size.
   void Stall(Watch* watch, std::size_t bytes);
@@ -115,7 +116,9 @@ class WatchStream final : public Receiver, public std::enable_shared_from_this<W
   std::optional<Large> large_;
 
   std::optional<Revision> barrier_;
-  std::set<Id> behind_;       // the watches that have not reached it
+  std::size_t behind_ = 0;    // The number of watches that have not reached it.
+  std::vector<Id> resting_;   // These watches rest at it, unless they have ended.
+  Revision last_start_ = 0;   // No watch has begun after this revision.
   bool asked_again_ = false;  // for progress, after the barrier was set
   net::http::Loop::Timer barrier_timer_;
 };

@@ -63,9 +63,12 @@ class FakeNode {
       return welcome;
     }
     const auto& call = std::get<api::RangeCall>(body);
-    const Result<api::RangePart> part = call.view == api::View::kPresent
-                                            ? kv::ReadRange(machine_, call, limits)
-                                            : history_.Read(call, limits);
+    const auto read = [this](const api::RangeCall& some) -> Result<api::RangePart> {
+      return some.view == api::View::kPresent ? kv::ReadRange(machine_, some, limits)
+                                              : history_.Read(some, limits);
+    };
+    const Result<api::RangePart> part =
+        call.keys.empty() ? read(call) : kv::ReadKeys(call, limits, read, [] { return false; });
     if (!part.ok()) {
       return api::Answer{part.status().code(), part.status().message(), 0, {}, 0,
                          machine_.compacted()};

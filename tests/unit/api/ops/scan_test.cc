@@ -148,17 +148,19 @@ TEST(Scan, HoldsNoMoreThanItsMemoryAndOnePart) {
   }
 }
 
-TEST(Scan, SortsManySmallValuesWithoutACallForEach) {
+TEST(Scan, SortsWithoutACallForEachValueAndReadsNoValueThrice) {
   FakeNode node;
   for (int i = 0; i < 600; ++i) {
-    node.Put(std::to_string(i), std::string(100, 'v'));
+    node.Put(std::to_string(i), std::string(1000, 'v'));
   }
   Scan all({});
   ASSERT_EQ(node.Drain(&all).size(), 600U);
   const int one_pass = std::exchange(node.calls, 0);
+  node.values = 0;
   Scan scan({.shape = {.sort = SortBy::kRevision}, .memory = 100'000});
   EXPECT_EQ(node.Drain(&scan).size(), 600U);
   EXPECT_LE(node.calls, 2 * one_pass);
+  EXPECT_LE(node.values, 2 * 600);
 }
 
 TEST(Scan, ReadsOneKeyWithOneCall) {

@@ -16,7 +16,10 @@ struct MemoryEnvironment final : Clock, Storage, QueuedClients<> {
     return [] { return false; };
   }
 
-  Result<BlockPtr> ReadBlock(Slot slot) override { return chain.at(slot); }
+  Result<BlockPtr> ReadBlock(Slot slot) override {
+    ++blocks_read;
+    return chain.at(slot);
+  }
   std::size_t ReadBlockBytes(Slot slot, std::size_t offset, std::span<char> bytes) override {
     return chain.at(slot)->encoded.copy(bytes.data(), bytes.size(), offset);
   }
@@ -40,6 +43,7 @@ struct MemoryEnvironment final : Clock, Storage, QueuedClients<> {
 
   Micros now = kSecond;
   std::map<Slot, BlockPtr> chain;
+  std::size_t blocks_read = 0;
   kv::Base base;
   kv::MemoryTable table;
   kv::StateMachine machine{&table, 100};

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "api/compaction.h"
 #include "base/common/version.h"
 #include "core/chain/block_format.h"
 #include "core/engine/watches.h"
@@ -41,11 +42,18 @@ class EngineReadsTest : public ::testing::Test {
     reads_.Work(host_.now);
     watches_.Work(host_.now, time_is_up);
     index_.Work(host_.now, time_is_up);
+    watches_.CatchUp(host_.now, time_is_up);
     const auto serve = [&](InboundCall& call) {
       return RangeOf(call).view == api::View::kChanges ? watches_.Serve(call, true, time_is_up)
                                                        : reads_.Serve(call, 1, time_is_up);
     };
     host_.ServeDeferred(serve, [] { return false; });
+  }
+  /// Turns until no watch has work.
+  void Settle() {
+    do {
+      Turn();
+    } while (watches_.HasWork() || host_.CanServeDeferred());
   }
   std::optional<api::RangePart> Take(std::uint64_t id) {
     const auto reply = host_.replies.extract(id);
@@ -127,7 +135,7 @@ TEST_F(EngineReadsTest, OnlyAWatchThatLagsOpensTheIndex) {
   EXPECT_FALSE(host_.index);
   EXPECT_FALSE(index_.IsNeeded());
   Ask(1, {.view = api::View::kChanges, .revision = 1});
-  for (int i = 0; i < 3'000 && !host_.replies.contains(1); ++i) {
+  for (int i = 0; i < 4'000 && !host_.replies.contains(1); ++i) {
     Turn();
   }
   EXPECT_EQ(Take(1).value().entries.at(0), model_.changes().front());
@@ -197,6 +205,7 @@ TEST_F(EngineReadsTest, EachWatchGetsAllItsChangesOnceWithoutWaitingForItsTimeTo
                                          {.from = "u", .to = api::KeyAfter("u")},
                                          {.from = "v", .to = "x"},
                                          {.from = "y"}};
+  host_.env.sizes.lag = 3;
   std::vector<std::vector<api::Entry>> seen(watches.size());
   for (std::size_t id = 0; id < watches.size(); ++id) {
     watches[id].view = api::View::kChanges;
@@ -235,6 +244,71 @@ TEST_F(EngineReadsTest, EachWatchGetsAllItsChangesOnceWithoutWaitingForItsTimeTo
   }
 }
 
+TEST_F(EngineReadsTest, LaggingWatchesShareTheirReadsOfBlocks) {
+  constexpr std::size_t kWatches = 100;
+  constexpr std::size_t kBlocks = 2'000;
+  host_.env.sizes.part.kept_bytes = 0;
+  host_.env.sizes.part.block_bytes = 64 << 10;
+  for (std::size_t i = 0; i < kBlocks; ++i) {
+    Apply({.key = std::to_string(i % kWatches), .value = std::to_string(i)});
+  }
+  ASSERT_LT(TurnsFor({.view = api::View::kAt, .revision = 1}), 10'000) << "this builds the index";
+  host_.blocks_read = 0;
+  std::vector<api::RangeCall> watches;
+  for (std::size_t id = 0; id < kWatches; ++id) {
+    const std::string key = std::to_string(id);
+    Ask(id, watches.emplace_back(api::RangeCall{.from = key,
+                                                .to = api::KeyAfter(key),
+                                                .view = api::View::kChanges,
+                                                .revision = 1 + 10 * id}));
+  }
+  Settle();
+  for (std::size_t id = 0; id < kWatches; ++id) {
+    std::vector<api::Entry> wanted = model_.changes();
+    std::erase_if(wanted, [&](const api::Entry& one) {
+      return one.key != watches[id].from || one.revision <= watches[id].revision;
+    });
+    EXPECT_EQ(Take(id).value_or(api::RangePart{}).entries, wanted) << "watch " << id;
+  }
+  EXPECT_LE(host_.blocks_read, 3 * kBlocks);
+}
+
+TEST_F(EngineReadsTest, APruneOrCompactionDuringASharedPassEndsOnlyTheWatchesBelowIt) {
+  host_.env.sizes.lag = 0;
+  host_.env.sizes.part.block_bytes = 1;  // A step reads one block.
+  host_.env.sizes.part.blocks = 0;       // The state tells the versions, so no index is needed.
+  for (int i = 0; i < 100; ++i) {
+    Apply({.key = std::to_string(i), .value = "value"});
+  }
+  const auto ask = [this](std::uint64_t id, Revision revision, bool goes_on) {
+    Ask(id, {.view = api::View::kChanges, .revision = revision, .goes_on = goes_on});
+  };
+  ask(1, 10, true);
+  ask(2, 30, false);
+  ask(3, 30, true);
+  ask(4, 50, false);
+  for (int i = 0; i < 8; ++i) {
+    Turn();
+  }
+  ASSERT_EQ(watches_.size(), 4U);
+  host_.base.slot = 19;
+  host_.base.revision = 20;
+  Apply({.op = Op::kCompact, .value = api::EncodeCompaction(40)});
+  Settle();
+  EXPECT_EQ(std::get<api::Answer>(host_.replies.at(1)).code, Code::kCompacted);
+  EXPECT_EQ(std::get<api::Answer>(host_.replies.at(2)).code, Code::kCompacted);
+  const std::vector<api::Entry>& all = model_.changes();
+  EXPECT_EQ(Take(3).value().entries, std::vector(all.begin() + 29, all.end()));
+  EXPECT_EQ(Take(4).value().entries, std::vector(all.begin() + 49, all.end()));
+}
+
+TEST_F(EngineReadsTest, KeysOutsideTheRangeOfTheirCallAreRefused) {
+  Put(1);
+  Ask(1, {.from = "l", .view = api::View::kAt, .revision = 2, .keys = {"key"}});
+  Turn();
+  EXPECT_EQ(std::get<api::Answer>(host_.replies.at(1)).code, Code::kUsage);
+}
+
 TEST_F(EngineReadsTest, AWatchThatWaitsAfterTheRestOfARevisionGetsTheNextChange) {
   Put(1);
   Ask(1,
@@ -263,7 +337,7 @@ TEST_F(EngineReadsTest, ARestoreEndsAWaitingWatchOnlyIfItsClientHasSeenADoubtedR
   ASSERT_EQ(watches_.size(), 3U);
   AppendBlock(SkipRequest(1'000, /*doubted=*/1));
   Apply({.key = "u", .value = "value"});
-  Turn();
+  Settle();
   EXPECT_EQ(Take(1).value().entries.at(0).revision, 1'001U);
   EXPECT_EQ(std::get<api::Answer>(host_.replies.at(2)).code, Code::kCompacted);
   EXPECT_EQ(std::get<api::Answer>(host_.replies.at(3)).code, Code::kCompacted);

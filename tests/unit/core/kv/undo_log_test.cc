@@ -86,17 +86,24 @@ TEST_F(UndoLogTest, TurningItOffFreesItInSteps) {
   EXPECT_TRUE(newest.expired());
 }
 
-TEST_F(UndoLogTest, ALongDeleteEmptiesIt) {
-  machine_.SetUndoLimit(std::size_t{1} << 20);
-  for (int i = 0; i < 600; ++i) {
-    Apply({.key = "k" + std::to_string(i)});
+TEST_F(UndoLogTest, KeepsALongDeleteUnlessItExceedsTheLimit) {
+  for (const bool fits : {true, false}) {
+    machine_.SetUndoLimit(fits ? std::size_t{1} << 20 : 10'000);
+    for (int i = 0; i < 600; ++i) {
+      Apply({.key = "k" + std::to_string(i)});
+    }
+    const auto before = EntriesOf(table_);
+    Apply(
+        {.op = Op::kTxn, .value = api::EncodeTransaction({.then = {api::TxnDelete{{"k", "l"}}}})});
+    ASSERT_TRUE(EntriesOf(table_).empty());
+    const auto changed = log().ChangedSince(machine_.revision() - 1);
+    ASSERT_EQ(changed.has_value(), fits);
+    if (changed) {
+      EXPECT_EQ(EntriesOf(RewoundTable(&table_, *changed)), before);
+    }
+    Apply({.key = "k"});
+    EXPECT_TRUE(log().ChangedSince(machine_.revision() - 1));
   }
-  ASSERT_TRUE(log().ChangedSince(1));
-  Apply({.op = Op::kTxn, .value = api::EncodeTransaction({.then = {api::TxnDelete{{"k", "l"}}}})});
-  ASSERT_TRUE(EntriesOf(table_).empty());
-  EXPECT_FALSE(log().ChangedSince(machine_.revision() - 1));
-  Apply({.key = "k"});
-  EXPECT_TRUE(log().ChangedSince(machine_.revision() - 1));
 }
 
 }  // namespace

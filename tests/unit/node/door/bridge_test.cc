@@ -31,7 +31,8 @@ constexpr std::size_t kLargeValue = 100'000;
 class Askers {
  public:
   struct One {
-    One(Runner* runner, CallerPtr caller) : task(runner, std::move(caller)) {}
+    One(Runner* runner, CallerPtr caller, const void* connection)
+        : task(runner, std::move(caller), connection) {}
     Status End() { return ended.get_future().get(); }
     const std::string& Value() {
       EXPECT_TRUE(End().ok());
@@ -40,7 +41,7 @@ class Askers {
 
     std::unique_ptr<ops::Op> op;
     Task task;
-    std::promise<void> output;
+    std::promise<void> output;  // Or a report of progress.
     std::promise<Status> ended;
   };
 
@@ -60,7 +61,7 @@ class Askers {
   One& Run(const std::function<std::unique_ptr<ops::Op>(Task&)>& make,
            const CallerPtr& caller = nullptr) {
     Do([&] {
-      One& one = all_.emplace_back(&runner_, caller);
+      One& one = all_.emplace_back(&runner_, caller, connection);
       one.op = make(one.task);
       one.task.Run(one.op.get(), [&one](Task::Event event) {
         event == Task::Event::kEnd ? one.ended.set_value(one.op->status()) : one.output.set_value();
@@ -90,6 +91,8 @@ class Askers {
       one.op.reset();
     });
   }
+
+  const void* connection = nullptr;  ///< Of the next op.
 
  private:
   Bridge* bridge_;
@@ -413,12 +416,54 @@ TEST(BridgeTest, AWatchIsHurriedUntilItsReplyWhenItsTaskAsksOrStops) {
   const InboundCall first = AwaitCall(&bridge);
   const InboundCall second = AwaitCall(&bridge);
   EXPECT_TRUE(hurried().empty());
-  askers.Do([&] { asking.task.Hurry(); });
+  askers.Do([&] { asking.task.Hurry(/*revision=*/1); });
   askers.Cancel(stopping);
   EXPECT_EQ(hurried(), (std::set{first.address.call_id, second.address.call_id}));
   Echo(&bridge, first);
   EXPECT_EQ(hurried(), std::set{second.address.call_id});
   EXPECT_TRUE(asking.End().ok());
+}
+
+TEST(BridgeTest, AnIdleWatchReportsProgressAndStaysOpen) {
+  Bridge bridge({});
+  Askers askers(&bridge);
+  auto& watch = askers.Ask(api::RangeCall{.view = api::View::kChanges, .wait_ms = 60'000});
+  const InboundCall call = AwaitCall(&bridge);
+  askers.Do([&] { watch.task.Hurry(/*revision=*/7); });
+  EXPECT_FALSE(bridge.Next());
+  const auto stays_hurried = [&bridge](Revision followed, bool is_waiting) {
+    bridge.ReportIdleWatches(followed, [is_waiting](const ReturnAddress&) { return is_waiting; });
+    std::vector<ReturnAddress> calls;
+    bridge.ListInterrupted(&calls);
+    return !calls.empty();
+  };
+  EXPECT_TRUE(stays_hurried(6, true));
+  EXPECT_TRUE(stays_hurried(8, false));
+  EXPECT_FALSE(stays_hurried(8, true));
+  bridge.Flush();
+  watch.output.get_future().get();
+  askers.Do([&] { EXPECT_EQ(watch.task.progress(), 8U); });
+  Echo(&bridge, call);
+  EXPECT_TRUE(watch.End().ok());
+}
+
+TEST(BridgeTest, ConnectionsTakeTurns) {
+  Bridge bridge({});
+  Askers askers(&bridge);
+  const std::string connections = "ab";
+  for (const std::string key : {"a1", "a2", "a3", "a4", "b1", "b2"}) {
+    askers.connection = &connections[connections.find(key.front())];
+    askers.Ask(api::Read{key});
+    bridge.Defer(AwaitCall(&bridge));
+  }
+  std::string served;
+  bridge.ServeDeferred(
+      [&served](InboundCall& call) {
+        served += std::get<api::Read>(call.body).key;
+        return std::size_t{0};
+      },
+      [] { return false; });
+  EXPECT_EQ(served, "a1b1a2b2a3a4");
 }
 
 TEST(BridgeTest, ACallbackMayDestroyItsTask) {

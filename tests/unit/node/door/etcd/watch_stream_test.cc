@@ -550,7 +550,7 @@ TEST_F(WatchStreamTest, AnUnreadStreamHoldsNoEventsAndMissesNone) {
   EXPECT_LT(replies_, 6 * kWatches) << "a watch reads a dropped message once more";
 }
 
-TEST_F(WatchStreamTest, AStreamServesFiveThousandWatchesAndRefusesMore) {
+TEST_F(WatchStreamTest, AStreamServesAllWatchesOfItsPortAndRefusesMore) {
   loop_.AnswerWith([this](const InboundCall& call) {
     // Asking the store for each waiting call in each turn would take too long.
     const auto& range = std::get<api::RangeCall>(call.body);
@@ -558,10 +558,11 @@ TEST_F(WatchStreamTest, AStreamServesFiveThousandWatchesAndRefusesMore) {
     return waits ? std::nullopt : Answer(call);
   });
   Put("a", std::string(200, 'v'));
-  Send(std::vector<WatchRequest>(5'001, Key("a", 2)));
+  Send(std::vector<WatchRequest>(kMostWatchesOfAPort + 1, Key("a", 2)));
   const Texts texts = Events();
-  EXPECT_EQ(std::ranges::count(texts, "a=vvvvv@2 ", &Texts::value_type::second), 5'000);
-  EXPECT_EQ(std::ranges::count(Messages(0), "mvcc: the stream has too many watches",
+  EXPECT_EQ(std::ranges::count(texts, "a=vvvvv@2 ", &Texts::value_type::second),
+            kMostWatchesOfAPort);
+  EXPECT_EQ(std::ranges::count(Messages(0), "mvcc: the node has too many watches",
                                &WatchResponse::cancel_reason),
             1);
 }
