@@ -10,7 +10,8 @@
 #   scripts/bench.sh --etcd PATH --only disk --duration 3600    disk, memory and p99 over an hour
 #   scripts/bench.sh --only members                             writes while all nodes are replaced
 #   scripts/bench.sh --etcd PATH --only kubernetes              updates, a watch, lists, compactions
-#   scripts/bench.sh --etcd PATH --only slow-sync,paged-list    single loads through etcd's API
+#   scripts/bench.sh --etcd PATH --only loads                   many loads, with a ratio for each
+#   scripts/bench.sh --only loads --loads resume --runs 1       one load, once, only cairn
 #   scripts/bench.sh --only large                               one node with 16 GB
 #   scripts/bench.sh --report FILE                              table and plot, without measuring
 #   scripts/bench.sh --help       all options
@@ -53,8 +54,7 @@ for word in "$@"; do
     --etcd | --etcd=*) etcd=yes ;;
     *disk*) plots=yes ;;
   esac
-  [[ ! $word =~ kubernetes|large|slow-sync|one-connection|one-client|drained-queue|watch-delay|paged-list|idle-watches ]] ||
-    etcd_client=yes
+  [[ ! $word =~ kubernetes|large|loads ]] || etcd_client=yes
 done
 if [[ -n $prepare ]]; then
   if [[ -z ${CAIRN_PROGRAM:-} ]]; then

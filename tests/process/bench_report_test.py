@@ -18,11 +18,13 @@ sys.path.insert(0, str(PEERS))
 
 import bench  # noqa: E402
 import disk_report  # noqa: E402
+import loads  # noqa: E402
 import parts  # noqa: E402
 import plot  # noqa: E402
 import report  # noqa: E402
 import values  # noqa: E402
 from harness.cluster import PROGRAM  # noqa: E402
+from harness.tools import require  # noqa: E402
 from results import Results  # noqa: E402
 from system import BenchError, Running, System  # noqa: E402
 
@@ -81,13 +83,25 @@ class BenchReport(_BenchCase):
                     System.resume(system)
             system.put.assert_called_once()
 
-    def test_a_run_in_which_no_page_arrived_has_no_ratio(self) -> None:
+    def test_each_load_has_a_ratio_and_the_median_omits_a_load_that_one_store_lacks(self) -> None:
+        def timed(system, op, run, ms):
+            return load(system, run, None, kind="loads", op=op, what="a load", clock="cpu", ms=ms,
+                        peaks_mb=[run, 5, 9 - run])
+
         text = self.report(
-            load("cairn", 1, 1, kind="paged-list", keys=7),
-            load("cairn", 2, 1, kind="paged-list", keys=7, list_us=30),
-            *(load("etcd", run, 1, kind="paged-list", keys=7, list_us=10) for run in (1, 2)),
+            *(timed("cairn", op, run, ms * run) for op, ms in (("b", 8), ("a", 1), ("c", 2)) for run in (1, 2)),
+            *(timed("etcd", op, run, 4) for op in "abc" for run in (1, 2)),
+            timed("etcd", "refused", 1, 4),
         )
-        self.assertRegex(text, r"time per 7 objects .* etcd .* 3.00 \|")
+        self.assertRegex(text, r"\| b .* 12.00 \| +4.00 \| 3.00 \(2.00–4.00\) .* 2/5/8 \|\n\| a ")
+        self.assertRegex(text, r"\| refused .* cpu +\| +\| +4.00 \| +\|")
+        self.assertIn("The median of 3 ratios is 0.75.", text)
+
+    def test_an_unknown_load_is_refused_with_the_names_of_all_loads(self) -> None:
+        self.assertEqual(bench.parse(["--loads", "lock,mutex@far"]).loads, ["lock", "mutex@far"])
+        with contextlib.redirect_stderr(io.StringIO()) as errors, self.assertRaises(SystemExit):
+            bench.parse(["--loads", "locks"])
+        self.assertIn("'locks' is none of resume, ", errors.getvalue())
 
     def test_each_limit_fails_a_single_run_of_cairn_and_none_of_a_peer(self):
         at_limits = {"node_peak_mb": 512, "max_us": 2_000_000, "gap_ms": 1, "disk_bytes": 1}
@@ -181,6 +195,19 @@ class BenchReport(_BenchCase):
 
 
 class BenchRun(_BenchCase):
+    def test_each_load_gives_a_figure(self) -> None:
+        if not pathlib.Path("/usr/share/gocode/src/go.etcd.io/etcd/clientv3").is_dir():
+            self.skipTest("golang-etcd-server-dev is not installed")
+        subprocess.run([require("go"), "build", "-o", self.directory / "etcd-load", "."],
+                       cwd=PEERS / "etcd_load", check=True,
+                       env={**os.environ, "GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "GOFLAGS": "",
+                            "GOCACHE": str(self.directory / "cache")})
+        words = ["--only", "loads", "--runs", "1", "--keys", "2000", "--results", f"{self.directory}/r.jsonl"]
+        with mock.patch("bench.RESULTS", self.directory), mock.patch("signal.signal"):
+            with contextlib.redirect_stdout(io.StringIO()) as output:
+                self.assertEqual(bench.main(words), 0, output.getvalue())
+        self.assertEqual({name for _, name, _ in Results(words[-1]).cases("loads")}, {*loads.NAMES, "resume-get"})
+
     def test_a_real_node_above_the_memory_limit_fails_the_benchmark(self):
         words = ["--only", "stop", "--nodes", "3", "--trials", "1", "--results", f"{self.directory}/r.jsonl"]
         with mock.patch("limits.MAX_NODE_MB", 1), mock.patch("signal.signal"):

@@ -16,9 +16,9 @@ import time
 import bulk
 import disk
 import door
-import etcd_cases
 import kubernetes
 import limits
+import loads
 import machine
 import members
 import meter
@@ -38,7 +38,7 @@ OTHERS = {**parts.OTHERS, "door": (door.door, door.door_seconds),
           **{part: (functools.partial(kubernetes.kubernetes, part=part),
                     functools.partial(kubernetes.kubernetes_seconds, part=part))
              for part in kubernetes.PARTS},
-          **{case.name: (case.run, case.seconds) for case in etcd_cases.CASES},
+          "loads": (loads.loads, loads.loads_seconds),
           "large": (kubernetes.large, kubernetes.large_seconds)}  # fmt: skip
 # It needs more disk than most machines have free, so it runs only if it is named.
 ON_REQUEST = ("large",)
@@ -63,6 +63,7 @@ class Bench:
         self.keys, self.missed = options.keys, min(parts.MISSED_WRITES, options.keys)
         self.duration, self.rate, self.value_size = options.duration, options.rate, options.value_size
         self.traffic_seconds, self.gigabytes = options.traffic_seconds, options.gigabytes
+        self.loads = options.loads
         self.generators = RESULTS
         self.failures = 0
         self._began = time.monotonic()
@@ -139,6 +140,14 @@ def _names(text):
     return names
 
 
+def _loads(text):
+    names = text.split(",")
+    for name in names:
+        if name not in loads.NAMES:
+            raise argparse.ArgumentTypeError(f"'{name}' is none of {', '.join(loads.NAMES)}")
+    return names
+
+
 def _results_file(text):
     if not text.endswith(".jsonl"):
         raise argparse.ArgumentTypeError(
@@ -168,6 +177,8 @@ def parse(words):
         help="compare with this etcd program; with ZooKeeper only if --peers is given")  # fmt: skip
     add("--only", type=_names, metavar="PART[,PART...]",
         help=f"{', '.join(['put', 'get', *OTHERS])} (put,get; with --peers or --etcd all but large)")  # fmt: skip
+    add("--loads", type=_loads, default=loads.NAMES, metavar="NAME[,NAME...]",
+        help=f"of the part loads: {', '.join(loads.NAMES)} (all)")  # fmt: skip
     add("--seconds", type=float, help="that a run is measured (5)")
     add("--runs", type=int, help="of each case (3)")
     add("--trials", type=int, help="of failover, stop and members (5)")
@@ -175,12 +186,12 @@ def parse(words):
     add("--clients", type=_numbers, default=[1, 16, 64, 256], metavar="N[,N...]",
         help="at once, over at most ten connections (1,16,64,256)")  # fmt: skip
     add("--keys", type=int, help="of recovery, bulk, disk and wiped; flat puts ten times as many (1000000). "
-        "It also caps the objects or watches of kubernetes and the ten parts after it")
+        "It also caps the objects of kubernetes, and scales the sizes in loads")
     add("--duration", type=_positive, metavar="SECONDS",
         help="of each variant of disk (300), and of each run of kubernetes (60)")
     add("--gigabytes", type=_positive, metavar="N", help="of values in large (16)")
     add("--rate", type=_positive, default=0, metavar="N",
-        help="writes a second in disk, members, kubernetes and the other parts with updates (closed loop)")
+        help="writes a second in disk, members and kubernetes (closed loop)")
     add("--value-size", type=_positive, default=VALUE_BYTES, metavar="BYTES", help="in disk (100)")
     add("--quick", action="store_true",
         help="one run of one second, one trial, 20000 keys: whether it works")  # fmt: skip

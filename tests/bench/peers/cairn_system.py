@@ -95,6 +95,9 @@ class Cairn(System):
     def _verb(self, *words):
         return [PROGRAM, *words, "--config", self._cluster.config]
 
+    def client_words(self, command, *words):
+        return [*self._verb(command), *words]
+
     def backup_words(self, file):
         return self._verb("backup", file)
 

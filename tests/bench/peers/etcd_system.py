@@ -30,7 +30,8 @@ class Etcd(Peer):
             self.program,
             *self._member_words(node_id),
             *("--listen-client-urls", client, "--advertise-client-urls", client),
-            *("--listen-peer-urls", self._peer(node_id), "--initial-cluster-state", self._state),
+            *("--listen-peer-urls", f"http://127.0.0.1:{self.port(node_id, 1)}"),
+            *("--initial-cluster-state", self._state),
             *("--quota-backend-bytes", str(QUOTA_BYTES)),
         ]
 
@@ -62,8 +63,14 @@ class Etcd(Peer):
         return None
 
     def _etcdctl(self, node_id, *words):
-        return ["etcdctl", "--endpoints", self.endpoint(node_id), f"--command-timeout={PATIENCE}s",
-                *words]  # fmt: skip
+        """Prefers the etcdctl of the server's release."""
+        beside = pathlib.Path(self.program).with_name("etcdctl")
+        return [beside if beside.exists() else "etcdctl", "--endpoints", self.endpoint(node_id),
+                f"--command-timeout={PATIENCE}s", *words]  # fmt: skip
+
+    def client_words(self, *words):
+        """Uses the leader, as cairn's commands do."""
+        return self._etcdctl(self.leader(), *words)
 
     def backup_words(self, file):
         """From a follower, as cairn's."""

@@ -50,6 +50,10 @@ def peak_memory(pid):
         return 0
 
 
+def reset_peak_memory(pid):
+    pathlib.Path(f"/proc/{pid}/clear_refs").write_text("5", encoding="ascii")
+
+
 def between(before, after, operations):
     """What the nodes took between two samples."""
     seconds = max(after.at - before.at, 1e-6)

@@ -48,6 +48,8 @@ def _lines(results):
         yield from ("", "", *_load_table(results))
     if over_time := list(disk_report.rows(results)):
         yield from ("", "", *_table(disk_report.HEAD, over_time, "<" + ">" * 8))
+    if results.cases("loads"):
+        yield from ("", "", *_loads_table(results))
     others = list(_other_rows(results))
     if others:
         head = ["other figures", "nodes", "system", "median", "least", "most", "memory of a node",
@@ -97,6 +99,30 @@ def _load_table(results):
                 str(sum(sum(each.values()) for each in errors)),
             ])  # fmt: skip
     return _table(head, rows, "<>><" + ">" * 14)
+
+
+def _loads_table(results):
+    head = ["load", "what", "clock", "cairn ms", "etcd ms", "cairn / etcd", "by the other clock",
+            "cairn MB", "etcd MB"]  # fmt: skip
+    rows, medians = [], []
+    for case in results.cases("loads"):
+        both = [("loads", system, *case) for system in ("cairn", "etcd")]
+        first = next(record for each in both for record in results.records(*each).values())
+        ratios = results.ratios("ms", *both)
+        medians += [statistics.median(ratios)] if ratios else []
+        other = results.ratios("wall_ms" if first["clock"] == "cpu" else "cpu_ms", *both)
+        times = [results.median("ms", *each) for each in both]
+        peaks = [zip(*results.values("peaks_mb", *each)) for each in both]
+        rows.append([
+            first["op"], first["what"], first["clock"],
+            *("" if ms is None else f"{ms:,.{0 if ms >= 100 else 2}f}" for ms in times),
+            _ratio(ratios), f"{statistics.median(other):.2f}" if other else "",
+            *("/".join(str(max(node)) for node in nodes) for nodes in peaks),
+        ])  # fmt: skip
+    yield from _table(head, rows, "<<<>>>>>>")
+    yield "\ncpu is the processor time of all nodes. MB is the peak memory of each node."
+    if medians:
+        yield f"The median of {len(medians)} ratios is {statistics.median(medians):.2f}."
 
 
 def _written(figure, op):
@@ -184,32 +210,6 @@ def _other_rows(results):
               ("node_peak_mb", "MB", "peak memory of a node"),
               ("disk_before", "disk", "most disk of a node, first four fifths"),
               ("disk_last", "disk", "most disk of a node, last fifth"),
-          )),
-        *((kind, field, unit, f"{kind}: {words}")
-          for kind in ("slow-sync", "one-connection", "one-connection-slow-sync", "watch-delay", "paged-list")
-          for field, unit, words in (
-              ("throughput", "/s", "updates"),
-              *TAIL,
-              ("failed", "requests", "failed updates"),
-              ("watch_p50_us", "ms", "from a reply to its event, p50"),
-              ("watch_p99_us", "ms", "from a reply to its event, p99"),
-              ("missing_events", "events", "missing at the timeout"),
-              ("list_us", "ms", "time per {keys:,} objects"),
-              ("listed", "objects", "listed in a run"),
-          )),
-        ("idle-watches", "alone_us_per_op", "µs", "idle-watches: processor time of a put, no watches"),
-        ("idle-watches", "nodes_us_per_op", "µs", "idle-watches: the same beside {watches:,} watches"),
-        ("idle-watches", "failed", "requests", "idle-watches: failed puts"),
-        *((kind, field, unit, f"{kind}: {words}")
-          for kind in ("one-client-leader", "one-client-follower", "drained-queue")
-          for field, unit, words in (
-              ("p50_us", "ms", "a put, p50"),
-              *TAIL,
-              ("get_p50_us", "ms", "a get, p50"),
-              ("new_us", "ms", "first key of a new prefix"),
-              ("drained_us", "ms", "first key after {keys:,} puts and deletes"),
-              ("compacted_us", "ms", "the same after a compaction"),
-              ("failed", "requests", "failed"),
           )),
         ("large_fill", "seconds", "s", "filling one node with {gigabytes:g} GB"),
         ("large_fill", "disk_bytes", "disk", "its files then"),

@@ -35,7 +35,7 @@ class Results:
 
     def cases(self, kind):
         """Sorted, as (nodes, op, clients); puts before gets."""
-        found = {case[2:] for case in self._records if case[0] == kind}
+        found = dict.fromkeys(case[2:] for case in self._records if case[0] == kind)
         return sorted(found, key=lambda c: (c[0], {"put": 0, "get": 1}.get(c[1], 2), c[2] or 0))
 
     def records(self, kind, system, nodes, op=None, clients=None):

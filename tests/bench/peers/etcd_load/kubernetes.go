@@ -61,10 +61,6 @@ type traffic struct {
 	watched  int64            // the revision of the last event
 	events   int64
 	lists    []time.Duration
-
-	// The times of replies and of events, by revision. Both are nil unless a watch's delay is measured.
-	replied map[int64]time.Time
-	arrived *sync.Map
 }
 
 func (t *traffic) update(c *client, r *recorder) {
@@ -92,12 +88,8 @@ func (t *traffic) update(c *client, r *recorder) {
 		}
 		known[key] = c.known
 		c.times = append(c.times, time.Since(began))
-		now := time.Now()
-		r.succeeded(now)
+		r.succeeded(time.Now())
 		r.mutex.Lock()
-		if t.replied != nil {
-			t.replied[c.known] = now
-		}
 		if c.known > t.newest {
 			t.newest = c.known
 		}
@@ -121,9 +113,6 @@ func (t *traffic) follow(changes clientv3.WatchChan) {
 				fail("the event of %s at %d does not follow %d", key, event.Kv.ModRevision, last[key])
 			}
 			last[key] = event.Kv.ModRevision
-			if t.arrived != nil {
-				t.arrived.Store(event.Kv.ModRevision, time.Now())
-			}
 			atomic.AddInt64(&t.events, 1)
 			atomic.StoreInt64(&t.watched, event.Kv.ModRevision)
 		}

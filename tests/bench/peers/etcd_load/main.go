@@ -6,9 +6,7 @@
 //	watch   clients that watch one key, which is put as fast as one client can
 //	list    read all keys once, in large pages
 //	kubernetes  conditional updates, a watch of all keys with previous values, lists and compactions
-//	updates conditional updates, alone or (--beside) with a watch or paged lists
-//	idle    hold watches of ranges that get no events
-//	drain   delete the keys of a fill in order, and time the read of the first key that is left
+//	scene   time one load of `scripts/bench.sh --only loads`, and check its answers
 //	put     put one key, and try until it is put
 //	await   wait until the endpoint has a value, by a linearizable read or (--local) of its own
 //
@@ -42,7 +40,8 @@ type options struct {
 	local        bool
 	patience     time.Duration
 	compactEvery time.Duration
-	beside       string
+	scene        string
+	processes    string
 }
 
 func parse(words []string) options {
@@ -65,16 +64,17 @@ func parse(words []string) options {
 	flags.StringVar(&o.key, "key", "", "put, await: the key")
 	flags.StringVar(&o.value, "value", "", "put, await: the value")
 	flags.BoolVar(&o.local, "local", false, "await: what the endpoint has, possibly old")
-	flags.Float64Var(&patience, "patience", 300, "put, await, idle, a watch that catches up: seconds until it gives up")
+	flags.Float64Var(&patience, "patience", 300, "put, await, scene, a watch that catches up: seconds until it gives up")
 	flags.Float64Var(&compactEvery, "compact-every", 60, "kubernetes: seconds between compactions")
-	flags.StringVar(&o.beside, "beside", "nothing", "updates: nothing, watch or list")
+	flags.StringVar(&o.scene, "scene", "", "scene: the name of the load")
+	flags.StringVar(&o.processes, "pids", "", "scene: PID[,PID...] of the endpoints, with the leader last")
 	flags.Parse(words)
 	o.compactEvery = seconds(compactEvery)
 	o.endpoints = strings.Split(endpoints, ",")
 	o.tryTimeout = seconds(tryTimeout)
 	o.patience = seconds(patience)
 	if endpoints == "" || flags.NArg() > 0 || (o.op != "put" && o.op != "get") || o.clients < 1 ||
-		o.connections < 1 || o.keys < 1 || (o.beside != "nothing" && o.beside != "watch" && o.beside != "list") {
+		o.connections < 1 || o.keys < 1 {
 		fail("wrong words; etcd-load load --help lists them")
 	}
 	return o
@@ -123,7 +123,7 @@ func report(figures map[string]interface{}) {
 
 func main() {
 	if len(os.Args) < 2 {
-		fail("which verb? fill, load, watch, list, kubernetes, updates, idle, drain, put or await")
+		fail("which verb? fill, load, watch, list, kubernetes, scene, put or await")
 	}
 	o := parse(os.Args[2:])
 	switch os.Args[1] {
@@ -137,17 +137,13 @@ func main() {
 		listOnce(o)
 	case "kubernetes":
 		kubernetes(o)
-	case "updates":
-		updates(o)
-	case "idle":
-		idle(o)
-	case "drain":
-		drain(o)
+	case "scene":
+		runScene(o)
 	case "put":
 		putOne(o)
 	case "await":
 		await(o)
 	default:
-		fail("there is no verb %q; there are fill, load, watch, list, kubernetes, updates, idle, drain, put and await", os.Args[1])
+		fail("there is no verb %q; there are fill, load, watch, list, kubernetes, scene, put and await", os.Args[1])
 	}
 }
