@@ -19,8 +19,8 @@ from door import NODES, CairnByDoor
 from etcd_system import Etcd
 from harness.slow_net import Proxy, SlowNet
 from parts import Turns
-from system import (VALUE_BYTES, BenchError, Running, clean_environment, die_with_the_tests, run,
-                    wait_until)
+from system import (PATIENCE, VALUE_BYTES, BenchError, Running, clean_environment,
+                    die_with_the_tests, run, wait_until)
 
 SLOW_SYNC = [sys.executable, str(pathlib.Path(__file__).with_name("slow_sync.py")), "0.005"]
 ONE_WAY_SECONDS = 0.001
@@ -130,7 +130,7 @@ def _scene(load: str, bench: Any, system: Any) -> Figures:
     pids = [system.process_of(node_id).pid for node_id in ids]
     figures: Figures = Running([
         *system.generator_words("scene", ids), "--scene", load, "--keys", bench.keys,
-        "--pids", ",".join(map(str, pids)),
+        "--pids", ",".join(map(str, pids)), "--patience", PATIENCE,
     ]).figures()["figures"]
     if load == "sigterm":
         system.process_of(leader).wait()

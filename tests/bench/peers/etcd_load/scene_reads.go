@@ -22,20 +22,24 @@ func init() {
 
 	scenes["past-count"] = func(s *scene) {
 		count := s.size(6000)
-		past := s.fill("past-count/", count, smallValue)
-		s.fill("past-count/", count+100, smallValue)
-		read := func(int) {
-			found := s.list("past-count/", clientv3.WithCountOnly(), clientv3.WithRev(past)).Count
-			check(found == int64(count), "the count is %d instead of %d", found, count)
+		s.fill("past-count/", count, smallValue)
+		// Each count has its own revision, because cairn caches a count.
+		revisions := make([]int64, 50)
+		for i := range revisions {
+			revisions[i] = must(s.leader.Put(s.ctx, name("past-count/", count+i), "new")).Header.Revision
 		}
-		read(0) // The first read of the past builds cairn's index of versions.
-		s.measure(cpuClock, "a count of 6,000 keys at a past revision", 1, 50, read)
+		s.fill("past-count/", count+100, smallValue)
+		s.list("past-count/", clientv3.WithCountOnly(), clientv3.WithRev(revisions[0]-1)) // This builds cairn's index.
+		s.measure(cpuClock, "a count of 6,000 keys at a past revision", 1, len(revisions), func(i int) {
+			found := s.list("past-count/", clientv3.WithCountOnly(), clientv3.WithRev(revisions[i])).Count
+			check(found == int64(count+i+1), "the count is %d instead of %d", found, count+i+1)
+		})
 	}
 
 	scenes["overwritten-page"] = func(s *scene) {
 		prefix, count := s.shared(100000, smallValue)
 		s.fill(prefix, count, smallValue)
-		s.measure(cpuClock, "a page of 10, from 100,000 keys that were just overwritten", 1, 3, func(int) {
+		s.measure(cpuClock, "a page of 10, from 100,000 keys that were just overwritten", 1, 1, func(int) {
 			page := s.list(prefix, clientv3.WithLimit(10))
 			checkKeys(page.Kvs, prefix, 10, smallValue)
 			check(page.More && page.Count == int64(count), "the page counts %d of %d keys", page.Count, count)
