@@ -200,8 +200,7 @@ class BenchRun(_BenchCase):
             self.skipTest("golang-etcd-server-dev is not installed")
         subprocess.run([require("go"), "build", "-o", self.directory / "etcd-load", "."],
                        cwd=PEERS / "etcd_load", check=True,
-                       env={**os.environ, "GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "GOFLAGS": "",
-                            "GOCACHE": str(self.directory / "cache")})
+                       env={**os.environ, "GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "GOFLAGS": ""})
         words = ["--only", "loads", "--runs", "1", "--keys", "2000", "--results", f"{self.directory}/r.jsonl"]
         with mock.patch("bench.RESULTS", self.directory), mock.patch("signal.signal"):
             with contextlib.redirect_stdout(io.StringIO()) as output:

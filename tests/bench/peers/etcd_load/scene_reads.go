@@ -1,6 +1,9 @@
 package main
 
 import (
+	"os"
+	"os/exec"
+
 	"go.etcd.io/etcd/clientv3"
 	"go.etcd.io/etcd/mvcc/mvccpb"
 )
@@ -47,12 +50,17 @@ func init() {
 	}
 
 	scenes["flood"] = func(s *scene) {
-		prefix, count := s.shared(2000, smallValue)
+		s.shared(2000, smallValue)
 		s.awaitIdle()
+		// Another process decodes the lists, so that they do not delay the get in this process.
+		lists := exec.Command(os.Args[0], append(os.Args[1:], "--scene", "flood-lists")...)
+		lists.Stderr = os.Stderr
 		s.add("", wallClock, "the longest get beside 500 concurrent lists of 2,000 keys on another connection",
-			s.longestGet(func() {
-				parallel(500, 500, func(int) { checkKeys(s.list(prefix).Kvs, prefix, count, smallValue) })
-			}))
+			s.longestGet(func() { must(0, lists.Run()) }))
+	}
+	scenes["flood-lists"] = func(s *scene) {
+		prefix, count := s.shared(2000, smallValue)
+		parallel(500, 500, func(int) { checkKeys(s.list(prefix).Kvs, prefix, count, smallValue) })
 	}
 
 	scenes["drained-queue"] = func(s *scene) {
