@@ -43,8 +43,13 @@ class EtcdWithSlowSync(Etcd):
 
 class DistantCairn(CairnByDoor):
     def start(self) -> None:
-        self._network = SlowNet(self._cluster, delay=ONE_WAY_SECONDS).form()
+        self._network = SlowNet(self._cluster, delay=ONE_WAY_SECONDS)
+        self._network.form()
         self.settle()
+
+    def close(self) -> None:
+        super().close()
+        self._network.close()
 
 
 class DistantEtcd(Etcd):
