@@ -20,6 +20,8 @@ constexpr std::size_t kMaxBytesOfAStep = std::size_t{2} << 20;
 /// The union of ranges that are added in the order of their first keys. It holds views of the keys.
 class RangeUnion {
  public:
+  using Range = std::pair<std::string_view, std::string_view>;  ///< An empty end is no end.
+
   void Add(std::string_view from, std::string_view to) {
     if (ranges_.empty() || !(ranges_.back().second.empty() || from <= ranges_.back().second)) {
       ranges_.emplace_back(from, to);
@@ -31,9 +33,10 @@ class RangeUnion {
     const auto after = std::ranges::upper_bound(ranges_, key, {}, &Range::first);
     return after != ranges_.begin() && (after[-1].second.empty() || key < after[-1].second);
   }
+  /// Requires: a range was added.
+  [[nodiscard]] Range Hull() const { return {ranges_.front().first, ranges_.back().second}; }
 
  private:
-  using Range = std::pair<std::string_view, std::string_view>;  // An empty end is no end.
   std::vector<Range> ranges_;
 };
 
@@ -84,7 +87,8 @@ class SharedChanges {
   std::vector<std::size_t> by_key_;
 };
 
-/// Ends the part before the first revision that has a change beyond the limits.
+/// Ends the part with the last whole revision that fits the limits. A reply that ended inside a revision
+/// would tell the client that this revision is too large for one reply, although it may lie outside its range.
 void CutChanges(const kv::PartLimits& limits, api::RangePart* part) {
   std::vector<api::Entry>& entries = part->entries;
   std::size_t fitting = 0;
@@ -99,11 +103,11 @@ void CutChanges(const kv::PartLimits& limits, api::RangePart* part) {
   }
   if (fitting < entries.size()) {
     part->revision = entries[fitting].revision - 1;
-    part->place = 0;
-    entries.erase(std::ranges::upper_bound(entries, part->revision, {}, &api::Entry::revision),
-                  entries.end());
-    part->previous.resize(std::min(part->previous.size(), entries.size()));
   }
+  part->place = 0;
+  entries.erase(std::ranges::upper_bound(entries, part->revision, {}, &api::Entry::revision),
+                entries.end());
+  part->previous.resize(std::min(part->previous.size(), entries.size()));
   part->count = entries.size();
 }
 
@@ -113,7 +117,7 @@ bool LaggingWatches::Take(InboundCall& call) {
   const api::RangeCall& range = RangeOf(call);
   const Revision present = env_->machine->revision();
   if (call.collected != nullptr || present - std::min(present, range.revision) <= env_->sizes.lag ||
-      *collected_bytes_ >= kMaxCollectedBytes ||
+      *collected_bytes_ >= kMaxCollectedBytes || !replies_->CanWait(call) ||
       !kv::CheckReadable(*env_->machine, env_->storage->Base(), range).ok()) {
     return false;
   }
@@ -139,9 +143,7 @@ std::optional<api::RangePart> LaggingWatches::TakeReply(InboundCall& call) const
   api::RangePart& part = collected->part;
   CutChanges(replies_->LimitsFor(call), &part);
   part.compacted = std::max(env_->machine->compacted(), env_->storage->Base().revision);
-  return Position(part.revision, part.place) > Position(range.revision, range.place)
-             ? std::optional(std::move(part))
-             : std::nullopt;
+  return part.revision > range.revision ? std::optional(std::move(part)) : std::nullopt;
 }
 
 void LaggingWatches::Work(Micros now, const TimeIsUp& time_is_up) {
@@ -170,11 +172,11 @@ LaggingWatches::Lagging& LaggingWatches::FirstOfNextStep() {
 void LaggingWatches::Step(const TimeIsUp& time_is_up) {
   Lagging& first = FirstOfNextStep();
   const Position start = first.position;
-  const api::RangeCall shared{.view = api::View::kChanges,
-                              .revision = start.first,
-                              .place = start.second,
-                              .goes_on = true,
-                              .with_previous = RangeOf(first.call).with_previous};
+  api::RangeCall shared{.view = api::View::kChanges,
+                        .revision = start.first,
+                        .place = start.second,
+                        .goes_on = true,
+                        .with_previous = RangeOf(first.call).with_previous};
   // An entry does not tell its place, so a watch can join only at the start of the step or of a revision.
   const auto may_join = [&](Lagging& watch) {
     return RangeOf(watch.call).with_previous == shared.with_previous &&
@@ -186,6 +188,7 @@ void LaggingWatches::Step(const TimeIsUp& time_is_up) {
       wanted.Add(from, RangeOf(watch.call).to);
     }
   }
+  std::tie(shared.from, shared.to) = wanted.Hull();  // Long deletes of other keys are not read.
   Result<api::RangePart> read =
       index_->Read(shared, replies_->LimitsFor(first.call), time_is_up,
                    [&wanted](std::string_view key) { return wanted.Contains(key); });

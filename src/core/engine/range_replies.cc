@@ -42,7 +42,7 @@ std::size_t RangeReplies::Refuse(const InboundCall& call, const Status& error) {
 }
 
 bool RangeReplies::BeginWait(const InboundCall& call) {
-  if (!waiting_.Allows(call.caller.get())) {
+  if (!CanWait(call)) {
     Refuse(call, Status::Unavailable("too many clients wait at this node for changes: ask another "
                                      "one, or again in a moment"));
     return false;

@@ -25,6 +25,10 @@ class RangeReplies {
   /// Sends the error, and returns its approximate size.
   std::size_t Refuse(const InboundCall& call, const Status& error);
 
+  /// Whether BeginWait would take the call.
+  [[nodiscard]] bool CanWait(const InboundCall& call) const {
+    return waiting_.Allows(call.caller.get());
+  }
   /// Counts the call as waiting. If too many calls wait, it refuses the call and returns false.
   [[nodiscard]] bool BeginWait(const InboundCall& call);
   /// Ends the wait. The call gets the error, or else it is queued to be served again.

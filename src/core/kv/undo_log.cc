@@ -87,12 +87,14 @@ const UndoLog::Undo* UndoLog::Find(Revision revision, std::string_view key, bool
   if (revision <= floor_) {
     return nullptr;
   }
-  const auto undos = std::ranges::equal_range(log_, revision, {}, RevisionOfUndo);
-  if (undos.size() > kMostReadsOfARevision) {
+  const auto first = std::ranges::lower_bound(log_, revision, {}, RevisionOfUndo);
+  const auto end = std::ranges::upper_bound(first, log_.end(), revision, {}, RevisionOfUndo);
+  if (std::cmp_greater(end - first, kMostReadsOfARevision)) {
     return nullptr;  // A search for each of its keys would take quadratic time.
   }
-  for (const std::shared_ptr<const Undo>& undo : undos) {
-    if (undo->is_put == is_put && undo->key == key && std::exchange(found, undo.get()) != nullptr) {
+  for (auto undo = first; undo != end; ++undo) {
+    if ((*undo)->is_put == is_put && (*undo)->key == key &&
+        std::exchange(found, undo->get()) != nullptr) {
       return nullptr;
     }
   }

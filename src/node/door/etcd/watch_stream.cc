@@ -239,6 +239,9 @@ void WatchStream::Follow(Watch* watch, bool at_once) {
 }
 
 void WatchStream::Run(Watch* watch) {
+  if (large_ && large_->watch == watch) {
+    watch->op.Hurry();  // The whole stream waits for this read, so it must not wait for changes.
+  }
   watch->state = Watch::State::kAsking;
   watch->task.Run(&watch->op, [this, watch](Task::Event event) { Take(watch, event); });
 }

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "api/compaction.h"
+#include "api/transaction_format.h"
 #include "base/common/version.h"
 #include "core/chain/block_format.h"
 #include "core/engine/watches.h"
@@ -300,6 +301,23 @@ TEST_F(EngineReadsTest, APruneOrCompactionDuringASharedPassEndsOnlyTheWatchesBel
   const std::vector<api::Entry>& all = model_.changes();
   EXPECT_EQ(Take(3).value().entries, std::vector(all.begin() + 29, all.end()));
   EXPECT_EQ(Take(4).value().entries, std::vector(all.begin() + 49, all.end()));
+}
+
+TEST_F(EngineReadsTest, AWatchLeavesASharedPassOnlyWithWholeRevisions) {
+  host_.env.sizes.lag = 0;
+  host_.env.sizes.part.entries = 2;
+  Put(1);
+  Apply({.op = Op::kTxn,
+         .value = api::EncodeTransaction(
+             {.then = {api::TxnPut{"a", "v"}, api::TxnPut{"b", "v"}, api::TxnPut{"c", "v"}}})});
+  Ask(1, {.view = api::View::kChanges, .revision = 1});
+  Ask(2, {.from = "key", .view = api::View::kChanges, .revision = 1});
+  Turn();
+  host_.now += kSecond;
+  Turn();
+  const api::RangePart narrow = Take(2).value();
+  EXPECT_EQ(narrow.revision, 2U);
+  EXPECT_EQ(narrow.place, 0U);
 }
 
 TEST_F(EngineReadsTest, KeysOutsideTheRangeOfTheirCallAreRefused) {
