@@ -15,8 +15,8 @@ enum class FileKind {
   kEvidence,
 };
 
-/// Judges by the first bytes alone. Never reads from a pipe or a device. Fails if a regular file can't
-/// be read.
+/// Judges by the first bytes alone. A pipe can still be read whole through offline::SourceAt. Fails
+/// if a file can't be read.
 [[nodiscard]] Result<FileKind> KindOfFile(const std::string& path);
 
 }  // namespace cairn::cli

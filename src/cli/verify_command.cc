@@ -12,6 +12,7 @@
 #include "cli/backup/backup_commands.h"
 #include "cli/commands.h"
 #include "cli/file_kind.h"
+#include "cli/offline/file_source.h"
 #include "cli/offline/verify.h"
 #include "cli/proofs/prove.h"
 #include "config/cluster.h"
@@ -71,9 +72,9 @@ int VerifyFiles(VerifyWords words, const Context& context) {
     const Result<FileKind> other = KindOfFile(words.files[i]);  // The first file may be damaged.
     kind = other.ok() && other.value() == FileKind::kProof ? FileKind::kProof : kind;
   }
-  // A pipe can be read only once, so the options decide its kind. A backup may begin with an archive directory.
-  if (std::error_code error;
-      kind == FileKind::kUnknown && !std::filesystem::is_regular_file(first, error)) {
+  // The options decide who reports a missing file. A backup may begin with an archive directory.
+  if (std::error_code error; kind == FileKind::kUnknown && !offline::IsPipe(first) &&
+                             !std::filesystem::is_regular_file(first, error)) {
     kind = words.ProofOption().empty() ? FileKind::kBackup : FileKind::kProof;
   }
   if (kind != FileKind::kProof && kind != FileKind::kBackup) {

@@ -1438,7 +1438,7 @@ def _check_demands(options: argparse.Namespace, parts: list[Proven]) -> Proven:
     digest = _find_write(proven, options.key)
     if options.value is not None:
         _need(digest, "the receipt is for a delete, which has no value")
-        _need(digest == _sha(_read(options.value, MAX_VALUE_BYTES)),
+        _need(digest == _sha(options.read_value()),
               "the value in the proof differs from the content of the file")
     return proven
 
@@ -1668,6 +1668,8 @@ def main() -> int:
     if options.accept_unlinked and not options.after or (options.accept_change
                                                          and not options.append_only):
         parser.error("--accept-unlinked needs --after, and --accept-change needs --append-only")
+    # The file may be a pipe, which can be read only once.
+    options.read_value = functools.cache(lambda: _read(options.value, MAX_VALUE_BYTES))
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")
     return _run(options)

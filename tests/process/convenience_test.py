@@ -1,11 +1,13 @@
 """Commands that recognize files, and commands that edit the cluster file."""
 
+import os
 import re
 import urllib.error
 import urllib.request
 
 from harness.case import ProcessTest
-from harness.cluster import PATIENCE, clean_environment, run_cairn
+from harness.cluster import PATIENCE, PROGRAM, clean_environment, run_cairn
+from harness.verifiers import python_verifier
 
 
 class _InTheFolder(ProcessTest):
@@ -71,6 +73,40 @@ class KindsOfFiles(_InTheFolder):
                       ("a.receipt", "--unsigned"), ("--cluster", "--newest"),
                       (self.cluster[1].data, "--key", "color"), ("--cluster", "--unsigned")):
             self.assertIn(f"{words[1]} applies only to", self.cairn("verify", *words, code=2).err)
+
+    def test_a_pipe_gets_the_same_verdict_as_its_file(self) -> None:
+        self.cairn("head", "-o", "a.head")
+        self.cairn("put", "large", "x" * 100_000, "--receipt", "large.receipt")
+        self.cairn("backup", "large.backup")
+        (self.folder / "cut").write_bytes((self.folder / "a.receipt").read_bytes()[:300])
+        os.mkfifo(self.folder / "fifo")
+        # The writer of the named pipe may end before the command has read everything.
+        forms = ('"$0" verify <(cat $1) "${@:2}"', 'cat $1 | "$0" verify /dev/stdin "${@:2}"',
+                 'cat $1 | "$0" verify - "${@:2}"', 'cat $1 >fifo & "$0" verify fifo "${@:2}"',
+                 '{ head -c 3 $1; sleep 0.1; tail -c +4 $1; } | "$0" verify - "${@:2}"')
+        for name, code in (("a.receipt", 0), ("a.head", 0), ("large.receipt", 0), ("cut", 6),
+                           ("a.backup", 0), ("large.backup", 0)):
+            whole = self.cairn("verify", name, "--json", *self.trust, code=code).json
+            for form in forms:
+                done = run_cairn(name, "--json", *self.trust, wrap=("bash", "-c", form),
+                                 environment=clean_environment(CAIRN_CONFIG=self.cluster.config),
+                                 cwd=self.folder)
+                names = {"file": "", "files": ""}
+                self.assertEqual((done.code, done.json | names), (code, whole | names), form)
+        receipt = (self.folder / "a.receipt").read_bytes()
+        self.cairn("verify", "a.head", "-", *self.trust, stdin=receipt)
+
+    def test_a_piped_value_is_compared_with_every_proof(self) -> None:
+        self.cairn("get", "color", "--proof", "entry")
+        self.cairn("put", "color", "", "--receipt", "empty")
+        for other, code in (("entry", 0), ("empty", 6)):
+            words = ("a.receipt", other, "--value", "/dev/stdin", *self.trust)
+            for command in ([PROGRAM, "verify"], python_verifier()):
+                done = run_cairn(*command[1:], *words, program=command[0], stdin=b"green",
+                                 environment=clean_environment(CAIRN_CONFIG=self.cluster.config),
+                                 cwd=self.folder)
+                with self.subTest(other=other, command=command[0]):
+                    self.assertEqual(done.code, code, done)
 
     def test_a_command_that_is_taken_as_a_path_gets_a_warning(self):
         for words in (("backup", "list"), ("backup", "verfy"), ("init", "status")):

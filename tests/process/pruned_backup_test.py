@@ -167,6 +167,9 @@ class PrunedArchive(PrunedCase, ProcessTest):
             self.assertEqual((verdict["base"], verdict["unsigned_from"]), (0, None))
             self.assertGreaterEqual(verdict["last"], made["last"])
         self.assertIn("are left out", self.ok("backup", "verify", self.archive, older).err)
+        for words in (("verify",), ("restore", "--out", cluster.directory / "piped")):
+            piped = self.ok(*words, self.archive, "-", stdin=older.read_bytes())
+            self.assertIn("are left out", piped.err)
         self.fails(6, "--unsigned", "backup", "verify", self.archive)
         self.assertIn("not proven", self.ok("backup", "verify", self.archive, "--unsigned").text)
 

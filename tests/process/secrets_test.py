@@ -66,7 +66,7 @@ class MisplacedSecrets(ProcessTest):
             for words in ((), ("status",), ("get", "color", "--node"), ("status", "--timeout"),
                           ("server", "1", "--log")):
                 self.check(*words, secret)
-            self.check("verify", "/dev/null", "--cluster-key", secret)
+            self.check("verify", "-", "--cluster-key", secret, stdin=b"cairnbak")
 
     def test_a_secret_in_the_cluster_file(self):
         text = self.cluster.config.read_text()

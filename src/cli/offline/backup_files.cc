@@ -1,7 +1,5 @@
 #include "cli/offline/backup_files.h"
 
-#include <fcntl.h>
-#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -9,60 +7,28 @@
 #include <cerrno>
 #include <filesystem>
 #include <iostream>
-#include <memory>
 #include <set>
 #include <system_error>
 #include <tuple>
 #include <utility>
 
 #include "base/system/shown_path.h"
+#include "cli/offline/file_source.h"
 #include "formats/backup/frame_reader.h"
 #include "storage/files/files.h"
 
 namespace cairn::offline {
 namespace {
 
-Result<std::size_t> ReadBackupBytes(int file, const std::string& name, std::span<char> buffer) {
-  for (;;) {
-    const ssize_t count = ::read(file, buffer.data(), buffer.size());
-    if (count >= 0) {
-      return static_cast<std::size_t>(count);
-    }
-    if (errno == EAGAIN) {  // Another process has made the input non-blocking.
-      pollfd input{file, POLLIN, 0};
-      (void)::poll(&input, 1, -1);
-    } else if (errno != EINTR) {
-      return storage::SystemError("read", name, errno);
-    }
-  }
-}
-
-backup::Source SourceAt(const std::string& path) {
-  if (path == "-") {
-    const std::string name = "standard input";
-    return {name,
-            [name](std::span<char> buffer) { return ReadBackupBytes(STDIN_FILENO, name, buffer); }};
-  }
-  return {path, [path, file = std::make_shared<storage::FileDescriptor>()](std::span<char> buffer) {
-            if (!file->valid()) {
-              *file = storage::FileDescriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-            }
-            return file->valid() ? ReadBackupBytes(file->get(), path, buffer)
-                                 : storage::SystemError("open", path, errno);
-          }};
-}
-
 constexpr Slot kUnknownReach = ~Slot{0};
 /// The subdirectory in which cairn-backup keeps its newest series.
 constexpr char kNewestSeries[] = "current";
 
-/// The last slot of the backup, if that can be read without using up a pipe.
+/// Returns the last slot of the backup, or kUnknownReach if the path is not a backup.
 Slot ReachOfBackup(const std::string& path) {
-  std::error_code unknown;
-  if (path == "-" || !std::filesystem::is_regular_file(path, unknown)) {
-    return kUnknownReach;
-  }
-  const Result<backup::Start> start = backup::ReadFileStart(SourceAt(path));
+  const Result<std::string> front = PeekFile(path);
+  const Result<backup::Start> start =
+      front.ok() ? backup::ReadFileStart(backup::SourceOf(path, front.value())) : front.status();
   return start.ok() && !start->is_archive ? start->last : kUnknownReach;
 }
 

@@ -1,6 +1,6 @@
 #include "cli/proofs/proof_file.h"
 
-#include <fcntl.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstdlib>
@@ -12,6 +12,7 @@
 #include "base/text/lines.h"
 #include "base/text/mistake.h"
 #include "base/text/text.h"
+#include "cli/offline/file_source.h"
 #include "client/head_memory.h"
 #include "client/link/acquaintance.h"
 #include "config/cluster.h"
@@ -50,9 +51,9 @@ Status UnreadableProof(const std::string& path, const std::string& why) {
 }
 
 /// Appends the lines of the file's next chunk to `text`, as text::BareText would.
-Status ReadProofChunk(const std::string& path, int file, text::LineReader* lines,
+Status ReadProofChunk(const std::string& path, const backup::Source& file, text::LineReader* lines,
                       std::size_t* total, std::string* text) {
-  const Result<std::string> chunk = system::ReadAll(file, kProofChunkBytes);
+  const Result<std::string> chunk = offline::ReadSource(file, kProofChunkBytes);
   if (!chunk.ok()) {
     return UnreadableProof(path, chunk.status().message());
   }
@@ -191,15 +192,15 @@ Result<ProofFile> OpenProof(const std::string& path, const chain::Trusted& trust
 
 void ReadParts(const std::string& path, const std::function<void(Result<chain::Proof>)>& take) {
   const std::string absolute = storage::AbsolutePath(path);
-  const system::FileDescriptor file(::open(absolute.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file.valid()) {
+  if (path != "-" && ::access(path.c_str(), R_OK) != 0) {
     return take(UnreadableProof(
         path, errno == ENOENT ? "there is no " + absolute : storage::ErrnoText(errno)));
   }
+  const backup::Source file = offline::SourceAt(path);
   text::LineReader lines;
   std::string text;
   for (std::size_t total = 0; !lines.ended();) {
-    if (const Status read = ReadProofChunk(path, file.get(), &lines, &total, &text); !read.ok()) {
+    if (const Status read = ReadProofChunk(path, file, &lines, &total, &text); !read.ok()) {
       return take(read);
     }
     text.erase(0, text.find_first_not_of('\n'));

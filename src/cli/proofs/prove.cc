@@ -77,12 +77,10 @@ Status CheckRequest(const ProveWords& words, const chain::Proven& proven) {
   if (!digest.value()) {
     return Status::Integrity("the receipt is for a delete, which has no value");
   }
-  const Result<std::string> value =
-      storage::ReadSmallFile(storage::AbsolutePath(words.value_file), kMaxValueBytes);
-  if (!value.ok()) {
-    return Status::Usage("can't read the value: " + value.status().message());
+  if (!words.value.ok()) {
+    return Status::Usage("can't read the value: " + words.value.status().message());
   }
-  return chain::Sha256(value.value()) == digest.value()
+  return chain::Sha256(words.value.value()) == digest.value()
              ? Status::Ok()
              : Status::Integrity(std::string("the value in the ") +
                                  (proven.request ? "receipt" : "proof") +
@@ -487,6 +485,9 @@ int VerifyProofs(ProveWords words, const Streams& streams) {
   const Result<chain::Trusted> trusted = parsed.ok() ? TrustedOf(words.trust) : parsed;
   if (!trusted.ok()) {
     return Refuse(streams, words.json, words.command, trusted.status());
+  }
+  if (!words.value_file.empty()) {
+    words.value = storage::ReadSmallFile(storage::AbsolutePath(words.value_file), kMaxValueBytes);
   }
   ProofChecker checker{&words, trusted.value()};
   if (trusted->kept != nullptr) {

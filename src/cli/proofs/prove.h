@@ -23,6 +23,7 @@ struct ProveWords {
   chain::Demands demands;
   std::optional<std::string> key;
   std::string value_file;
+  Result<std::string> value = std::string();  ///< Read once, because the file may be a pipe.
   std::optional<Slot> slot;
   std::optional<std::uint64_t> max_age;  ///< In seconds.
   std::optional<std::string> witness;

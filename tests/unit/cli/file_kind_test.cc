@@ -1,11 +1,13 @@
 #include "cli/file_kind.h"
 
 #include <gtest/gtest.h>
-#include <sys/stat.h>
+#include <unistd.h>
 
+#include <array>
 #include <fstream>
 #include <string>
 
+#include "cli/offline/file_source.h"
 #include "tests/unit/storage/temp_directory.h"
 
 namespace cairn::cli {
@@ -25,15 +27,21 @@ TEST(FileKindTest, RecognizesAFileByItsFirstBytes) {
   EXPECT_EQ(kind_of(R"({ "cairn": 1} {"value":"cairnbak"})"), FileKind::kUnknown);
 }
 
-TEST(FileKindTest, DoesNotOpenAPipe) {
-  storage::TempDirectory directory;
-  ASSERT_EQ(::mkfifo(directory.Sub("pipe").c_str(), 0600), 0);
-  EXPECT_EQ(KindOfFile(directory.Sub("pipe")).value(), FileKind::kUnknown);
+TEST(FileKindTest, RecognizesAPipeAndLeavesItsBytesToTheReader) {
+  std::array<int, 2> ends{};
+  ASSERT_EQ(::pipe(ends.data()), 0);
+  ASSERT_EQ(::write(ends[1], "cairnbak!", 9), 9);
+  ::close(ends[1]);
+  const std::string path = "/dev/fd/" + std::to_string(ends[0]);
+  EXPECT_EQ(KindOfFile(path).value(), FileKind::kBackup);
+  EXPECT_EQ(KindOfFile(path).value(), FileKind::kBackup);
+  EXPECT_EQ(offline::ReadSource(offline::SourceAt(path), 100).value(), "cairnbak!");
+  ::close(ends[0]);
 }
 
 TEST(FileKindTest, ReportsAFileThatOpensButFailsToRead) {
-  EXPECT_EQ(KindOfFile("/proc/self/mem").status().message(),
-            "can't read /proc/self/mem: Input/output error");
+  const std::string message = KindOfFile("/proc/self/mem").status().message();
+  EXPECT_TRUE(message.starts_with("could not read /proc/self/mem: Input/output error")) << message;
 }
 
 }  // namespace
