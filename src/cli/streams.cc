@@ -1,5 +1,6 @@
 #include "cli/streams.h"
 
+#include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -61,7 +62,12 @@ Streams RealStreams() {
           &std::cerr,
           client::RememberingEnvironment,
           ::isatty(STDOUT_FILENO) == 1,
-          [](std::size_t most) { return system::ReadSome(STDIN_FILENO, most); }};
+          [](std::size_t most) { return system::ReadSome(STDIN_FILENO, most); },
+          nullptr,
+          [](Micros timeout) {
+            pollfd input{STDIN_FILENO, POLLIN, 0};
+            return ::poll(&input, 1, static_cast<int>(timeout * 1000 / kSecond)) > 0;
+          }};
 }
 
 std::string ShownValue(const Streams& streams, const std::string& value) {

@@ -37,6 +37,8 @@ struct Streams {
   /// The client of the console at which the command was typed; null outside a console. Such a command
   /// must not handle signals, and has no standard input.
   client::Client* console = nullptr;
+  /// Waits until `read_some` would not block. Returns false if the timeout ends first.
+  std::function<bool(Micros timeout)> await_input = [](Micros /*timeout*/) { return true; };
 };
 [[nodiscard]] Streams RealStreams();
 

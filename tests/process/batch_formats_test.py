@@ -1,8 +1,10 @@
 """`cairn batch` reads the JSON of etcdctl, Consul and `cairn get`, and never guesses."""
 
 import json
+import subprocess
 
 from harness.case import ProcessTest
+from harness.cluster import PATIENCE, wait_until
 from harness.etcd_port import EtcdPort, b64
 
 KEYS = {"app/city": "New York", "app/color": "green", "app/empty": ""}
@@ -46,8 +48,7 @@ class BatchFormats(ProcessTest):
         self.check(self.cluster.cairn("get", "app/", "--prefix", "--json").text, KEYS)
         self.check("".join(self.cluster.cairn("get", key, "--json").text for key in KEYS), KEYS)
         self.check(lines([{"header": {"revision": 1}}, []]), {})
-        self.check(lines([[{"key": '"]}\\', "flags": 7, "value": ""}]], indent=1),
-                   {'"]}\\': ""}, message="flags")
+        self.check(lines([[{"key": '"]}\\', "flags": 0, "value": ""}]], indent=1), {'"]}\\': ""})
         self.check(lines([scoped[0], scoped[0] | {"namespace": "other", "value": ""}]),
                    {"app/city": "New York"}, 2, "more than one namespace")
 
@@ -79,8 +80,30 @@ class BatchFormats(ProcessTest):
 
     def test_lines_behind_an_ambiguous_entry_wait_for_it_and_keep_their_order(self):
         text = 'put a 1\n{"key":"b","value":"Rome"}\n\nput b 2\ndel a\n'
-        self.check(text, {"a": "1"}, 2, "the lines before line 2 were executed")
+        self.check(text, {}, 2, "line 2: the entries may be")
         self.check(text + '{"key":"c","value":"x"}', {"b": "2", "c": "x"})
+
+    def test_an_ambiguous_entry_at_the_end_of_a_long_file_stores_nothing(self) -> None:
+        file = self.cluster.directory / "input"
+        file.write_text("".join(f"put k{i} {'x' * 100_000}\n\n" for i in range(100)) + lines(PAIRS))
+        with file.open() as text:
+            self.assertEqual(self.cluster.start_client("batch", stdin=text).wait(PATIENCE), 2)
+        self.assertIsNone(self.cluster.get("k0"))
+
+    def test_a_pipe_that_has_paused_stores_nothing_from_an_ambiguous_entry_on(self) -> None:
+        batch = self.cluster.start_client("batch", stdin=subprocess.PIPE)
+        with batch.stdin as pipe:
+            pipe.write(b"put a 1\n")
+            pipe.flush()
+            wait_until("the first line is executed", lambda: self.cluster.get("a"))
+            pipe.write(b'{"key":"b","value":"Rome"}\nput c 1\n')
+        self.assertEqual((batch.wait(PATIENCE), *map(self.cluster.get, "bc")), (2, None, None))
+
+    def test_flags_of_consul_are_refused_unless_they_are_0(self) -> None:
+        flagged = [*CONSUL[:2], CONSUL[2] | {"flags": 0x2ddccbc058a50c18}]
+        for values in (None, "base64", "text"):
+            self.check(lines([flagged]), {}, 2, "element 3 of the JSON at line 1: cairn", values)
+        self.check(lines(flagged), {}, 2, "line 3: cairn can't store the flags")
 
     def test_wrapped_base64_does_not_pass_for_text(self):
         self.check(lines([{"key": "a", "value": "ZGV2"}, {"key": "b", "value": "QUFB\nQUFB"}]),
@@ -99,7 +122,7 @@ class BatchFormats(ProcessTest):
         self.check(lines([[*CONSUL, {"key": "x", "value": binary}]]),
                    KEYS | {"x": {"base64": binary}})
         self.check(lines([[*CONSUL, {"key": "x", "value": "New York"}]]), KEYS, 2, "not base64")
-        self.check(lines([CONSUL, {"key": "x", "value": "true"}]), KEYS, 2, "--values")
+        self.check(lines([CONSUL, {"key": "x", "value": "true"}]), **AMBIGUOUS)
 
     def test_a_folder_of_consul_gets_an_empty_value(self):
         for folder in ({"flags": 0, "value": None}, {"flags": 0}, {"value": None}, {}):
@@ -161,11 +184,11 @@ class BatchFormats(ProcessTest):
             self.check(lines(map(reverse, KVS)), KEYS, values=values)
         self.check(lines([{"key": "app/color", "value": "Rome", **REVISIONS}]),
                    {"app/color": "Rome"})
-        self.check(lines([{"key": "a", "value": "x"}, KVS[0]]), {"a": "x"}, 2, "--values")
+        self.check(lines([{"key": "a", "value": "x"}, KVS[0]]), **AMBIGUOUS)
 
     def test_keys_without_values_are_stored_only_if_a_value_follows(self):
         self.check(lines(reversed(KVS)), KEYS)
-        self.check("put a 1\n" + lines(KVS[2:]) + "put b 2\n", {"a": "1"}, 2, "line 2: etcd's keys")
+        self.check("put a 1\n" + lines(KVS[2:]) + "put b 2\n", {}, 2, "line 2: etcd's keys")
 
     def test_a_truncated_list_fails(self):
         self.check(lines([ETCD | {"more": True}]), {}, 2, "truncated")

@@ -1,6 +1,8 @@
 #include "cli/data/batch.h"
 
 #include <algorithm>
+#include <deque>
+#include <optional>
 #include <ostream>
 #include <set>
 #include <utility>
@@ -28,8 +30,10 @@ namespace {
 /// What one run of the client takes: lines, and their bytes.
 constexpr std::size_t kMostLines = 10'000;
 constexpr std::size_t kMostBytes = std::size_t{8} << 20;
-/// Bounds the memory of the lines that wait because entries are ambiguous.
+/// Bounds the memory of the lines that are read ahead, or that wait because entries are ambiguous.
 constexpr std::size_t kMostHeldBytes = std::size_t{64} << 20;
+/// How long the first line waits in all for the rest of a pipe.
+constexpr Micros kMostReadAheadWait = kSecond;
 constexpr Micros kSayEvery = kSecond / 2;
 constexpr char kSplitAdvice[] =
     "split a large list with jq -c '.[]', and etcdctl's output with jq -c '.kvs[]' (then pass "
@@ -49,7 +53,7 @@ struct Sent {
 struct BatchLine {
   client::Operation operation;
   std::vector<std::string> keys;
-  bool has_ranges = false;
+  bool runs_alone = false;  // It has a range, or an empty line follows it.
   Sent sent = {};
 };
 
@@ -124,7 +128,7 @@ client::Operation OperationOf(const api::Transaction& transaction) {
 void AddKeys(const api::Transaction& transaction, BatchLine* line) {
   const auto add = [line](const api::KeySpan& keys) {
     line->keys.push_back(keys.from);
-    line->has_ranges = line->has_ranges || keys.to;
+    line->runs_alone = line->runs_alone || keys.to;
   };
   for (const api::Compare& compare : transaction.compares) {
     add(compare.keys);
@@ -169,8 +173,8 @@ class BatchRun {
           return taken;
         }
       }
-      // The input has ended, or its next line may come much later.
-      if (Status status = Flush(); !status.ok()) {
+      // The next line may come much later.
+      if (Status status = ReadsOn() ? Status::Ok() : Execute(); !status.ok()) {
         return status;
       }
       streams_.out->flush();
@@ -188,9 +192,9 @@ class BatchRun {
       }
     }
     const Status ended = !document_.empty() ? ParseJson({document_, document_line_}).status()
-                         : !held_.empty()   ? Ambiguous()
+                         : refused_         ? Refusal()
                                             : export_.CheckComplete();
-    return ended.ok() ? Flush() : EndAt(ended);
+    return ended.ok() ? Execute() : EndAt(ended);
   }
 
   /// Returns the outcome of the batch, given that of Run.
@@ -237,9 +241,40 @@ class BatchRun {
   }
 
  private:
+  /// Returns true if the batch reads on before it executes its first line, so that a refused input stores
+  /// nothing. A pipe may never end, so the wait for it is bounded.
+  bool ReadsOn() {
+    if (has_begun_ || held_.empty() || reader_.ended()) {
+      return !has_begun_;
+    }
+    const Micros began = system::MonotonicNow();
+    const bool has_input = streams_.await_input(wait_left_);
+    wait_left_ -= std::min(wait_left_, system::MonotonicNow() - began);
+    return has_input;
+  }
+
+  /// Queues the held lines, unless an entry among them is refused.
+  Status Release() {
+    if (refused_) {
+      return Status::Ok();
+    }
+    has_begun_ = true;
+    Status status;
+    for (; status.ok() && !held_.empty(); held_.pop_front()) {
+      status = Enqueue(std::move(held_.front()));
+    }
+    held_bytes_ = 0;
+    return status;
+  }
+
+  Status Execute() {
+    const Status released = Release();
+    return released.ok() ? Flush() : released;
+  }
+
   /// Executes the lines before a wrong one.
   Status EndAt(const Status& wrong) {
-    const Status before = Flush();
+    const Status before = Execute();
     const std::string executed =
         "the lines before " +
         (held_.empty() ? "it" : "line " + std::to_string(held_.front().sent.number)) +
@@ -248,8 +283,9 @@ class BatchRun {
                         : text::WithClause(wrong, done_ == 0 ? "nothing was executed" : executed);
   }
 
-  [[nodiscard]] Status Ambiguous() const {
-    return Status::Usage(BatchPosition(held_.front().sent.number, 0) + ": " + export_.ambiguity());
+  [[nodiscard]] Status Refusal() const {
+    return Status::Usage(BatchPosition(refused_->number, refused_->element) + ": " +
+                         export_.refusal());
   }
 
   /// Reports a mistake in a whole line, or in the current element of its list.
@@ -289,6 +325,9 @@ class BatchRun {
       return Status::Ok();
     }
     if (text::Trim(given.text).empty()) {
+      if (!held_.empty()) {
+        held_.back().runs_alone = true;
+      }
       return Flush();
     }
     if (text::Trim(given.text).starts_with('{')) {
@@ -341,7 +380,7 @@ class BatchRun {
                             : EndAt(Wrong(given, transaction.status()));
   }
 
-  /// Queues the line for execution, or holds it back while earlier entries are ambiguous.
+  /// Queues the line for execution, or holds it back while the batch reads ahead or entries are refused.
   Status Admit(const text::Line& given, api::Transaction transaction, bool is_entry) {
     if (const Status valid = api::CheckTransaction(transaction); !valid.ok()) {
       return EndAt(Wrong(given, valid));
@@ -353,22 +392,18 @@ class BatchRun {
     BatchLine line = LineOf(transaction);
     line.sent = {given.number, element_, line.sent.is_delete, lease};
     held_bytes_ += sizeof line + line.operation.key.size() + line.operation.value.size();
+    refused_ =
+        export_.refusal() == nullptr ? std::nullopt : std::optional(refused_.value_or(line.sent));
     held_.push_back(std::move(line));
-    if (export_.ambiguity() != nullptr) {
-      return held_bytes_ > kMostHeldBytes ? EndAt(Ambiguous()) : Status::Ok();
+    if (held_bytes_ > kMostHeldBytes && refused_) {
+      return EndAt(Refusal());
     }
-    Status status;
-    for (auto next = held_.begin(); status.ok() && next != held_.end(); ++next) {
-      status = Enqueue(std::move(*next));
-    }
-    held_.clear();
-    held_bytes_ = 0;
-    return status;
+    return has_begun_ || held_bytes_ > kMostHeldBytes ? Release() : Status::Ok();
   }
 
   Status Enqueue(BatchLine line) {
     const bool conflicts =
-        line.has_ranges || std::ranges::any_of(line.keys, [this](const std::string& key) {
+        line.runs_alone || std::ranges::any_of(line.keys, [this](const std::string& key) {
           return keys_.contains(key);
         });
     if (conflicts || operations_.size() == kMostLines || bytes_ >= kMostBytes) {
@@ -380,7 +415,7 @@ class BatchRun {
     bytes_ += line.operation.key.size() + line.operation.value.size();
     keys_.insert(line.keys.begin(), line.keys.end());
     operations_.push_back(std::move(line.operation));
-    return line.has_ranges ? Flush() : Status::Ok();
+    return line.runs_alone ? Flush() : Status::Ok();
   }
 
   /// Repeats each put whose exported lease does not exist, with a new lease of the same duration.
@@ -516,9 +551,12 @@ class BatchRun {
   std::optional<text::Json> key_map_;
   std::size_t document_line_ = 0;
   int open_brackets_ = 0;
-  std::size_t element_ = 0;      // See BatchPosition.
-  std::vector<BatchLine> held_;  // See Admit.
+  std::size_t element_ = 0;     // See BatchPosition.
+  std::deque<BatchLine> held_;  // See Admit.
   std::size_t held_bytes_ = 0;
+  std::optional<Sent> refused_;  // The held entry at which export_.refusal() began.
+  bool has_begun_ = false;       // See ReadsOn.
+  Micros wait_left_ = kMostReadAheadWait;
   std::vector<client::Operation> operations_;
   std::vector<Sent> sent_;      // one for each of operations_
   std::set<std::string> keys_;  // of operations_

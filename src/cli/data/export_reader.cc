@@ -18,6 +18,9 @@ constexpr char kAmbiguousEntries[] =
 // etcd omits an empty value, and with --keys-only it omits all values.
 constexpr char kNoEtcdValues[] =
     R"(etcd's keys have no values, as with --keys-only; to store empty values, add "value":"")";
+constexpr char kConsulFlags[] =
+    "cairn can't store the flags of Consul's keys; to drop them, set them to 0, as with "
+    "jq '.[].flags = 0'";
 constexpr char kTruncatedList[] =
     R"(the list is truncated; get it again without --limit, or remove its field "more")";
 
@@ -155,9 +158,10 @@ ValueForm ExportReader::FormOf(const text::Json& entry) {
   return shared.form;
 }
 
-const char* ExportReader::ambiguity() const {
+const char* ExportReader::refusal() const {
   return pairs_.is_ambiguous || revisions_.is_ambiguous ? kAmbiguousEntries
          : has_etcd_keys_ && !has_etcd_values_          ? kNoEtcdValues
+         : has_consul_flags_                            ? kConsulFlags
                                                         : nullptr;
 }
 
@@ -170,9 +174,8 @@ Status ExportReader::DropConsulFields(text::Json* entry) {
     }
     entry->erase(name);
   }
-  if (entry->value("flags", text::Json(0)) != 0) {
-    warnings_.insert("cairn does not store the flags of Consul's keys");
-  }
+  const text::Json& flags = JsonField(*entry, "flags");
+  has_consul_flags_ = has_consul_flags_ || (!flags.is_null() && flags != 0);
   entry->erase("flags");
   return Status::Ok();
 }

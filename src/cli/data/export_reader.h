@@ -41,8 +41,8 @@ class ExportReader {
   [[nodiscard]] Result<Kind> Translate(text::Json* line);
   /// Returns kUsage if an export has begun and its last line is missing.
   [[nodiscard]] Status CheckComplete() const;
-  /// Returns why the translated entries must not be stored yet, or null. A later entry may settle it.
-  [[nodiscard]] const char* ambiguity() const;
+  /// Returns why the translated entries must not be stored, or null. A later entry may settle an ambiguity.
+  [[nodiscard]] const char* refusal() const;
   /// Returns the duration that the export lists for this lease, and the id to use in this cluster. The
   /// caller may replace that id. Returns null if the export does not list the lease.
   [[nodiscard]] api::LeaseGrant* FindLease(api::LeaseId exported);
@@ -67,6 +67,7 @@ class ExportReader {
   SharedForm revisions_;  // An export's entries without "lease", or etcd's entries.
   bool has_etcd_keys_ = false;
   bool has_etcd_values_ = false;
+  bool has_consul_flags_ = false;
   std::map<std::string, text::Json> consul_scope_;
   bool is_in_export_ = false;
   std::uint64_t export_keys_ = 0;
