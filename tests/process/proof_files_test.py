@@ -157,6 +157,20 @@ class ReleasedProofs(ProcessTest):
                 for then, now in zip(answer["lines"], done.lines):
                     self.assert_same(then, now, f"{archive.name}: {answer['words'][:2]}")
 
+    def test_the_proofs_of_format_2_from_0_6_0_continue_their_audit_in_each_verifier(self) -> None:
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        recorded = extract(SAMPLES / "proofs/1064a802.tar.xz", folder)
+        key = recorded["groups"][0]["cluster_key"]
+        for name in ("1", "2", "receipt", "value", "head"):
+            extra = (folder / f"audit-{name}.proof").read_text("utf-8").split()[2]
+            self.assertEqual(base64.b64decode(extra)[:9], b"cairnprf\2", name)
+        for words, line in (("audit-1.proof audit-2.proof --after audit-start.proof --append-only",
+                             'put "audit/2" = "month 2"'),
+                            ("audit-receipt.proof audit-value.proof audit-head.proof"
+                             " --after audit-2.proof", 'put "audited" = "yes"')):
+            for code, output in results_of_all(words.split(), key, folder):
+                self.assertEqual((code, line in output), (0, True), output)
+
     def test_each_proof_holds_under_the_heads_from_before_and_after_changes_of_members(self):
         for archive in sorted(SAMPLES.glob("proofs/*.tar.xz")):
             folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))

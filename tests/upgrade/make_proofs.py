@@ -201,6 +201,30 @@ def heads(proofs):
                          "--witness", f"{name}+{key_id.hex()}+{b64(typed)}")
 
 
+def audit(proofs):
+    """A proof that is made with --after has format 2. These continue across a change of members."""
+    cluster = proofs.cluster
+
+    def save_month(number, after):
+        cluster.put(f"audit/{number}", f"month {number}")
+        proofs.save(f"audit-{number}", "history", "audit/", "--prefix",
+                    "--after", proofs.path(after), "--proof")
+
+    proofs.save("audit-start", "head", "-o")
+    save_month(1, "audit-start")
+    cluster.add(7)
+    cluster.remove(7)
+    save_month(2, "audit-1")
+    after = ("--after", proofs.path("audit-2"))
+    proofs.save("audit-receipt", "put", "audited", "yes", *after, "--receipt")
+    proofs.save("audit-value", "get", "audited", *after, "--proof")
+    proofs.save("audit-head", "head", *after, "-o")
+    proofs.record_answer("prove", "verify", "audit-1.proof", "audit-2.proof", "--after",
+                         "audit-start.proof", "--prefix", "audit/", "--append-only")
+    proofs.record_answer("prove", "verify", "audit-receipt.proof", "audit-value.proof",
+                         "audit-head.proof", "--after", "audit-2.proof")
+
+
 def prune(cluster):
     base = ok(cluster, "prune", "--yes", "--json").json["base"]
     wait_until("all nodes have pruned",
@@ -336,7 +360,7 @@ def from_a_cluster_with_keys(cluster, folder, recorded):
     cluster.server_words = ()
     proofs.save_stage("formed")
     steady_leader(cluster)
-    for step in (receipts, entries, changes, heads, pruning, members):
+    for step in (receipts, entries, changes, heads, audit, pruning, members):
         step(proofs)
     proofs.save_new_operations()
     proofs.record_verdicts()
@@ -372,16 +396,25 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("name", help="the commit of the release, which names the archive")
-    path = HERE / "proofs" / f"{parser.parse_args().name}.tar.xz"
+    parser.add_argument("--only-audit", action="store_true",
+                        help="make only the proofs that continue a file, which takes seconds")
+    options = parser.parse_args()
+    path = HERE / "proofs" / f"{options.name}.tar.xz"
     if path.exists():
         sys.exit(f"{path} exists, and the sample of a release stays as it is.")
     recorded = {"groups": [], "answers": []}
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
         with contextlib.closing(Cluster(3, name="proofs")) as cluster:
-            export = from_a_cluster_with_keys(cluster, folder, recorded)
-        with contextlib.closing(Cluster(3, name="imported", etcd=True)) as cluster:
-            from_an_imported_cluster(cluster, folder, recorded, export)
+            if options.only_audit:
+                proofs = Collector(cluster.form(), folder, recorded)
+                audit(proofs)
+                proofs.record_verdicts()
+            else:
+                export = from_a_cluster_with_keys(cluster, folder, recorded)
+        if not options.only_audit:
+            with contextlib.closing(Cluster(3, name="imported", etcd=True)) as cluster:
+                from_an_imported_cluster(cluster, folder, recorded, export)
         (folder / "recorded.json").write_text(json.dumps(recorded, indent=1))
         pack(files_of(folder, folder.rglob("*")), f"{folder.parent}/", path)
     print(f"{path}: {path.stat().st_size:,} bytes")
