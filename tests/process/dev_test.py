@@ -109,6 +109,11 @@ class Dev(ProcessTest):
         self.answers("kill 2,1", "was ended by SIGKILL")
         self.answers("start 2 1 1  # a comment", "node 1 is already running")
 
+    def test_the_help_of_the_prompt_begins_with_the_commands_of_the_client(self) -> None:
+        self.begin(MARK)
+        self.answers("help", "N COMMAND")
+        self.assertRegex(self.said.read_text("utf-8"), r"(?s)Operation\(put.*kill N")
+
     def test_a_file_that_a_person_has_written_stays_as_it_is(self):
         cluster = self.begin("# My cluster.\n")
         before = cluster.config.read_bytes()

@@ -48,7 +48,7 @@ def steps_of(text, heading="## A session"):
         if not line.startswith("    "):
             continue
         line = line.removeprefix("    ")
-        if line.startswith("$ "):
+        if re.match(r"\$ |server \d> ", line):
             steps.append((line.removeprefix("$ "), []))
         else:
             steps[-1][1].append(line)
@@ -164,6 +164,18 @@ class RecoveryPage(ProcessTest):
         self.assertIn("2 passed", self.finish(script))
 
 
+class FirstChain(ProcessTest):
+    def test_the_classroom_shows_each_kind_of_line_of_the_first_print_blockchain(self) -> None:
+        ((_, shown),) = steps_of(EXERCISES.read_text("utf-8"), "## The first `printBlockchain`")
+        cluster = self.make_cluster(5, name="cairn").form()
+        cluster.put("color", "green")
+        cluster.settle()
+        printed = cluster[3].answers("printBlockchain", r"\d+ blocks, .*\n")
+        beginnings = [{line.split(",")[0] for line in words_alone(text)} - {"…"}
+                      for text in (printed, "\n".join(shown))]
+        self.assertEqual(*beginnings)
+
+
 class ExercisesAlone(ProcessTest):
     """Of a class. The page's function `roles` names the leader and the followers. The test runs
     the nodes in place of `cairn dev`, so that it can slow their clocks."""
@@ -198,6 +210,10 @@ class ExercisesAlone(ProcessTest):
                 ids = self.type(f"{roles}; roles; echo $L $A $B $C $D").split()
                 names = dict(zip("LABCD", ids, strict=True))
                 leader = int(names["L"])
+                continue
+            if command.startswith("server "):
+                yield command, expected, self.cluster[leader].answers(command.split()[-1],
+                                                                      r"\d+ waiting\n")
                 continue
             meant = re.sub(r"\$([LABCD])\b", lambda name, ids=names: ids[name[1]],
                            command.replace("cairn-dev/", "./"))

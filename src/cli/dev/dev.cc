@@ -248,12 +248,12 @@ Result<std::string> ObeyDevOrder(const std::string& line, const DevSite& site, D
 [[noreturn]] void RunDevPrompt(Screen* screen, DevConsole* console, DevCluster cluster) {
   while (const std::optional<std::string> line = screen->editor().Next()) {
     const std::string words(text::Trim(*line));
-    if (words == "help") {
-      screen->Print(kHelp);
-    }
     if (!ExecuteHere(words, cluster, screen) && !console->Execute(*line)) {
       ::kill(::getpid(), SIGTERM);
       break;
+    }
+    if (words == "help") {
+      screen->Print(kHelp);
     }
   }
   if (const Status& error = screen->editor().error(); !error.ok()) {

@@ -35,6 +35,12 @@ struct ConsoleCommand {
 constexpr ConsoleCommand kConsoleCommands[] = {
     {"Operation", "Operation(put, key, value), Operation(get, key) or Operation(del, key)",
      "the same as put, get and del; cas, scan and history work, too"},
+    {"reconnect", "reconnect N", "asks node N first from now on"},
+    {"e", "e", "exits, as do exit and quit"},
+    {"help", "help [COMMAND]", "this list, or the options of a command; ? is the same"},
+    {"failLink", "failLink(A, B)", "cuts the link between two nodes"},
+    {"fixLink", "fixLink(A, B)", "restores the link"},
+    {"failProcess", "failProcess(N)", "kills the process of a node"},
     {"put", "put KEY VALUE [OPTIONS]", "writes the value"},
     {"get", "get KEY [OPTIONS]", "reads the value", "entries"},
     {"scan", "scan [PREFIX]", "the keys that begin with PREFIX, and their values", "entries"},
@@ -47,12 +53,6 @@ constexpr ConsoleCommand kConsoleCommands[] = {
     {"retain", "retain [POLICY [CLUSTER_NAME]]", "shows or sets which blocks the cluster keeps"},
     {"prune", "prune CLUSTER_NAME", "deletes all blocks up to now; the present keys stay"},
     {"fault", "fault COMMAND", "injects a fault, if the cluster file allows it"},
-    {"failLink", "failLink(A, B)", "cuts the link between two nodes"},
-    {"fixLink", "fixLink(A, B)", "restores the link"},
-    {"failProcess", "failProcess(N)", "kills the process of a node"},
-    {"reconnect", "reconnect N", "asks node N first from now on"},
-    {"help", "help [COMMAND]", "this list, or the options of a command; ? is the same"},
-    {"e", "e", "exits, as do exit and quit"},
 };
 
 /// Commands of a server's console that people try here, and what to use instead.

@@ -199,6 +199,15 @@ TEST_F(ShellTest, HelpListsEveryCommand) {
   }
 }
 
+TEST_F(ShellTest, HelpBeginsWithTheCommandsOfTheClassroom) {
+  const std::string help = Say("help");
+  const std::string first = "\n" + help.substr(0, help.find("\nput KEY"));
+  for (const std::string form :
+       {"Operation(", "reconnect N", "e\n", "help", "failLink(", "fixLink(", "failProcess("}) {
+    EXPECT_NE(first.find("\n" + form), std::string::npos) << form;
+  }
+}
+
 TEST_F(ShellTest, RemembersHowItsLastFailedCommandFailed) {
   std::string said;
   const auto print = [&said](const std::string& text) { said += text; };
