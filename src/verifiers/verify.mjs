@@ -43,6 +43,15 @@ const WEAK_KEYS = new Set(['00'.repeat(32), `01${'00'.repeat(31)}`,
   '26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05']);
 const hasSmallOrder = (point) => WEAK_KEYS.has(hex([...point.subarray(0, 31), point[31] & 0x7f]));
 
+/** The next steps in messages. A form replaces them, so that they name its fields instead of the options of `cairn verify`. */
+export const advice = {
+  option: (name) => `--${name}`,
+  add: (name, value) => `add --${name} ${value}`,
+  newProof: 'get a new proof with --after',
+  past: (revision) => `pass --at ${revision} without --newest`,
+  skip: (first) => `get a new proof with --from ${first}, and verify it with --accept-gap 1-${first - 1n}`,
+};
+
 /** The file does not hold. `recovery` is a SLOT:HASH that the user may have to accept. */
 export class ProofError extends Error {
   constructor(message, recovery = null) {
@@ -758,7 +767,7 @@ async function open(file, clusterKey, recoveries, acceptsAll = false) {
   return proven;
 }
 
-const newAudit = ({ name }) => `; if your operator confirms the recovery ${name}, verify a new head with that value as --accept-recovery, and start a new audit after it`;
+const newAudit = ({ name }) => `; if your operator confirms the recovery ${name}, verify a new head with that value as ${advice.option('accept-recovery')}, and start a new audit after it`;
 const listOf = ({ block, signers }) => ({ slot: block.slot, nodes: [...signers.keys()].sort() });
 const lastStep = ({ signers }) => [...signers.steps.values()].at(-1);
 const hasSameHead = (one, other) => one.head.size === other.head.size && same(one.head.root, other.head.root);
@@ -766,12 +775,12 @@ const hasSameHead = (one, other) => one.head.size === other.head.size && same(on
 /** Checks that the history extends the head. Returns its size in a list if the path is missing. */
 function checkExtends(proven, base, acceptUnlinked) {
   const [head, root, { size }] = [`the head of ${base.size} blocks`, rootAt(proven, base.size), proven.after];
-  need(proven.head.size >= base.size, `it is older than ${head} that you have kept; for an earlier proof, name the audit's first file as --after;`
+  need(proven.head.size >= base.size, `it is older than ${head} that you have kept; for an earlier proof, name the audit's first file as ${advice.option('after')};`
     + ' if it is a new proof, the cluster has lost or withholds blocks');
   need(!root || same(root, base.root), `its history excludes ${head} that you have kept: somebody rewrote it`);
-  need(root || size === base.size, `it was not made after ${head}; ${size ? `add the proof whose head has ${size} blocks` : 'get a new proof with --after'}`);
+  need(root || size === base.size, `it was not made after ${head}; ${size ? `add the proof whose head has ${size} blocks` : advice.newProof}`);
   need(root || acceptUnlinked.map(BigInt).includes(size), `it has no path from ${head}, as after \`cairn retain --drop-hashes\`,`
-    + ` so it can't rule out a rewritten history; to accept that, add --accept-unlinked ${size}`);
+    + ` so it can't rule out a rewritten history; to accept that, ${advice.add('accept-unlinked', size)}`);
   return root ? [] : [size];
 }
 
@@ -782,7 +791,7 @@ async function checkAfter(proven, base, acceptUnlinked) {
     throw new ProofError(`the cluster was restored to slot ${step.block.slot - 1n} since the file that you have kept, according to this proof${newAudit(step)}`);
   }
   const unlinked = [...base.continued.unlinked, ...checkExtends(proven, base.head, acceptUnlinked)];
-  const [forged, own] = [': it may be forged with retired keys; get a new proof with --after', proven.signers.steps.get(first.name)?.signers];
+  const [forged, own] = [`: it may be forged with retired keys; ${advice.newProof}`, proven.signers.steps.get(first.name)?.signers];
   need(own?.size === first.signers.size && commonNodes(own, first.signers).length === own.size,
     `it lacks the keys of slot ${first.block.slot}, which you trust${forged}`);
   let [before, trusted, { smallest }] = [first, first, base.continued];
@@ -919,6 +928,12 @@ function digestOf({ request, outcome, entries }, key) {
   return change.digest;
 }
 
+function onlyKey({ request, entries }) {
+  const key = entries && same(entries.to, join([entries.from, [0]])) ? entries.from : request?.key;
+  applies(key?.length, 'A value without an expected key', 'a proof about one key');
+  return key;
+}
+
 async function checkFile(proven, { slot, maxAge, author, ...unknown }) {
   const { block, head, request, retiredTime } = proven;
   if (Object.keys(unknown).length > 0) {
@@ -952,7 +967,7 @@ const isAcceptedGap = ([first, last], accepted) => accepted.some((gap) => BigInt
 
 function acceptGap(gap, accepted) {
   const text = `no proof shows the revisions ${gap.join(' to ')}`;
-  need(isAcceptedGap(gap, accepted), `${text}; only if they were pruned before an audit, add --accept-gap ${gap.join('-')}`);
+  need(isAcceptedGap(gap, accepted), `${text}; only if they were pruned before an audit, ${advice.add('accept-gap', gap.join('-'))}`);
   return text;
 }
 
@@ -964,14 +979,13 @@ export function rewrites(items) {
 
 function checkAppendOnly({ begin: [first], items, skippedAfter, revision: end }, changes, gaps) {
   need(first === 1n || isAcceptedGap([1n, first - 1n], gaps), `the proof begins at revision ${first}, so it does not show earlier changes;`
-    + ' pass all earlier proofs too, with the audit\'s first file as --after. If there are none, see "Gaps in an audit" in the manual');
+    + ` pass all earlier proofs too, with the audit's first file as ${advice.option('after')}. If there are none, see "Gaps in an audit" in the manual`);
   const [events, accepted] = [rewrites(items), new Set(changes.map(([revision, key]) => `${BigInt(revision)} ${hex(bytesOf(key))}`))];
   const findings = events.filter(({ key, revision }) => !accepted.has(`${revision} ${hex(key)}`))
     .map(({ key, digest, revision }) => `the key ${quoteKey(key)} was ${digest ? 'overwritten' : 'deleted'} at revision ${revision}\n`).join('');
-  need(!findings, `${findings}to accept a known change, add --accept-change REVISION:KEY`);
+  need(!findings, `${findings}to accept a known change, ${advice.add('accept-change', 'REVISION:KEY')}`);
   const later = items.find(({ revision }) => revision > skippedAfter)?.revision ?? end + 1n;
-  need(!skippedAfter, `the proof lists no overwrite or delete${RESTORED}${skippedAfter}; to audit only the later changes,`
-    + ` get a new proof with --from ${later}, and verify it with --accept-gap 1-${later - 1n}`);
+  need(!skippedAfter, `the proof lists no overwrite or delete${RESTORED}${skippedAfter}; to audit only the later changes, ${advice.skip(later)}`);
   return events.length > 0 ? [`accepted overwrites and deletes: ${events.length}`] : [];
 }
 
@@ -1013,12 +1027,12 @@ function withoutRepeats(family) {
 
 function checkNewest(proven, { revision, headRevision }) {
   checkCurrent(proven);
-  need(!proven.isUnconfirmed, `${UNCONFIRMED}: it may be forged with retired keys; get a new proof with --after`);
-  const advice = '; get and verify a new proof with that head as --after instead of --head';
-  need(!proven.isOlder, `it is older than the known head, so it may lack later writes${advice}`);
-  need(!proven.isUntied, `it is not tied to the known head, so it may be of another history${advice}`);
+  need(!proven.isUnconfirmed, `${UNCONFIRMED}: it may be forged with retired keys; ${advice.newProof}`);
+  const next = `; get and verify a new proof with that head as ${advice.option('after')} instead of ${advice.option('head')}`;
+  need(!proven.isOlder, `it is older than the known head, so it may lack later writes${next}`);
+  need(!proven.isUntied, `it is not tied to the known head, so it may be of another history${next}`);
   need(revision === headRevision, `the proof is for revision ${revision}, and its head has revision ${headRevision};`
-    + ` if you ask about that past revision, pass --at ${revision} without --newest`);
+    + ` if you ask about that past revision, ${advice.past(revision)}`);
 }
 
 /** Joins sorted parts. `last` are those of the last proof. */
@@ -1054,7 +1068,6 @@ export async function demand(unsorted, { newest, at, prefix, absent = [], append
   applies(first.changes || !appendOnly, 'Append-only', 'a proof of changes');
   applies(appendOnly || acceptChanges.length === 0, 'An accepted change', 'the demand Append-only');
   applies(statedIn(first) || (!newest && at === undefined && prefix === undefined), 'A prefix or a revision', 'a proof of entries or changes');
-  applies(key !== undefined || value === undefined, 'An expected value', 'an expected key');
   const proven = joined(parts, parts.slice(lastProof));
   const whole = statedIn(proven);
   if (newest || (at === undefined && (appendOnly || absent.length > 0))) {
@@ -1069,8 +1082,8 @@ export async function demand(unsorted, { newest, at, prefix, absent = [], append
   absent.map(bytesOf).forEach((each) => need(!findEntry(whole, each), `the key ${quoteKey(each)} exists at revision ${whole.revision}`));
   proven.accepted = [...gapsOf(parts).map((gap) => acceptGap(gap, acceptGaps)),
     ...(appendOnly ? checkAppendOnly(whole, acceptChanges, acceptGaps) : [])];
-  const digest = key === undefined ? null : digestOf(proven, bytesOf(key));
-  need(value === undefined || same(digest ?? [], await sha(bytesOf(value))), 'the key does not have the expected value');
+  const digest = key === undefined && value === undefined ? null : digestOf(proven, key === undefined ? onlyKey(proven) : bytesOf(key));
+  need(value === undefined || same(digest ?? [], await sha(bytesOf(value))), 'the key does not have the expected value; line breaks count, also at its end');
   return proven;
 }
 

@@ -10,7 +10,6 @@ import pathlib
 import re
 import sys
 import tempfile
-import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE / "browser"), str(HERE.parent), str(HERE.parent / "proofs")]
@@ -18,79 +17,44 @@ sys.path[:0] = [str(HERE / "browser"), str(HERE.parent), str(HERE.parent / "proo
 import adversary  # noqa: E402
 import attacks  # noqa: E402
 import audits  # noqa: E402
-import statements  # noqa: E402
+import verifier_case  # noqa: E402
 from process import adversary_test  # noqa: E402
 from process.audits_test import run_story  # noqa: E402
-from harness.case import ProcessTest  # noqa: E402
 from chain import Chain  # noqa: E402
-from harness.cluster import PROGRAM, wait_until  # noqa: E402
+from harness.cluster import wait_until  # noqa: E402
 from harness.ports import Ports  # noqa: E402
 from webdriver import Browser  # noqa: E402
 
 MARKUP = "<img src=x onerror=alert(1)>"
-# These genuine files get no green tick, and neither does a receipt without an outcome.
-LIMITED = ("an outcome without a change", "entries without values", "a part of a range",
-           "changes without values", "an empty span", "a part of a span")
-FIELDS = {"head": "#head", "continues": "#continues", "accept-recovery": "#recoveries",
-          "max-age": "[name=maxAge]", "append-only": "[name=appendOnly]", "after": "#after",
-          "accept-change": "#changes", "accept-gap": "#gaps", "accept-unlinked": "#unlinked"}
+FIELDS = {"max-age": "[name=maxAge]", "append-only": "[name=appendOnly]", "key": "[name=key]"}
+# The form's sentences for those that name an option of the commands.
+ADVICE = ((r"add --accept-(gap|unlinked) (.*)", r"enter \2 under"),
+          ("get a new proof with --after", "ask for a new proof that is made after"),
+          ("as --after", "as “First head”"),
+          (r"with --from (\d+), and verify it with --accept-gap",
+           r"from revision \1 on, and enter"))
 
 
-class InTheBrowser(ProcessTest):
-    pictures = None
-
+class InTheBrowser(verifier_case.AuditorsForm):
     def setUp(self):
         ports = Ports(1)
         self.addCleanup(ports.release)
         self.browser = self.enterContext(Browser(ports[0]))
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def picture(self, name):
-        if self.pictures:
-            self.browser.picture(f"{self.pictures}/{name}.png", whole=True)
-
-    def reads(self, selector, text):
-        script = "return document.querySelector(arguments[0])?.innerText.includes(arguments[1])"
-        self.browser.wait(f"{selector} shows {text}", script, selector, text)
-
-    def choose(self, files, key):
-        """Returns the class of each file's verdict."""
-        self.browser.open((pathlib.Path(PROGRAM).resolve().parent / "verify.html").as_uri())
-        for name, file in files.items():
-            (self.folder / name).write_text(file, "utf-8", newline="")
-        self.browser.type("#key", key)
-        self.browser.type("#files", "\n".join(str(self.folder / name) for name in files))
-        return self.browser.wait("each file has a verdict", """
-            const all = [...document.querySelectorAll('#verdicts section')];
-            return all.length === arguments[0] && all.map((one) => one.className)""", len(files))
-
-    def test_the_page_on_the_disk_accepts_what_is_right_and_refuses_every_forgery(self):
-        cases = list(attacks.all_cases())
-        stated = statements.right(Chain())
-
-        def expected(name):
-            is_plain = name.startswith("a head") or name in stated and name not in LIMITED
-            return "holds" if is_plain else "limited"
-
-        for key in {case[2] for case in cases}:
-            some = {name: (file, holds) for name, file, of, holds in cases if of == key}
-            verdicts = self.choose({name: file for name, (file, _) in some.items()}, key)
-            wanted = {name: expected(name) if ok else "fails" for name, (_, ok) in some.items()}
-            self.assertEqual(dict(zip(some, verdicts)), wanted)
-
     def ask(self, key, words):
         """Fills the page in with the arguments of cairn_verify.py, and returns the exit code."""
-        self.browser.open((pathlib.Path(PROGRAM).resolve().parent / "verify.html").as_uri())
+        self.browser.open(verifier_case.PAGE)
         files, words, fill = [], iter(words), "document.querySelector(arguments[0])"
         self.browser.run(f"{fill}.value = arguments[1]", "#key", key)
         for word in words:
-            selector = FIELDS.get(word[2:], f"[name={word[2:]}]")
+            selector = FIELDS.get(word[2:], f"#{word[2:]}, fieldset [name={word[2:]}]")
             if not word.startswith("--"):
                 files.append(str(self.folder / word))
             elif word in ("--newest", "--append-only", "--continues"):
-                self.browser.click(selector)
-            elif word in ("--head", "--after"):
-                self.browser.type(selector, str(self.folder / next(words)))
+                self.click(selector)
+            elif word in ("--head", "--after", "--value"):
+                self.pick(f"#{word[2:]}", next(words))
             else:
                 end = "\n" if word.startswith("--accept") else ""
                 self.browser.run(f"{fill}.value += arguments[1]", selector, next(words) + end)
@@ -122,15 +86,17 @@ class InTheBrowser(ProcessTest):
                 continue  # The form can't express these demands.
             with self.subTest(" ".join(words)):
                 self.assertEqual(self.ask(key, words), 6 if code == 3 else code)
-                # The page names its own field instead of an option.
-                phrase = re.sub("add --accept-(gap|unlinked) (.*)", r"enter \2 under", phrase)
-                self.assertIn(phrase, self.browser.text("#verdicts"))
+                for option, field in ADVICE:
+                    phrase = re.sub(option, field, phrase)
+                messages = self.browser.text("#verdicts").replace("cairn retain --drop-hashes", "")
+                self.assertNotRegex(messages, " --[a-z]")
+                self.assertIn(phrase, messages)
         self.ask(key, "log --prefix log/ --append-only".split())
         self.reads(".holds", 'Checked: All keys with the prefix "log/"; Append-only.')
         self.ask(key, "long put refused early c1 c2 c3 --head head".split())
         self.reads(".holds", "Only the signatures were checked")
         self.reads("details", "from revision 1")
-        self.browser.click("details:last-child summary")
+        self.click("details:last-child summary")
         for text in ("DENIED", "author", '⚠ "refused"', '⚠ "early"', '✓ "put"', 'put "log/c"'):
             self.reads("#verdicts", text)
         self.picture("verdicts")
@@ -140,7 +106,7 @@ class InTheBrowser(ProcessTest):
         chain, saved = Chain(color=value.encode()), self.folder / "value.txt"
         self.choose({"put.proof": chain.early()}, chain.origin)
         self.browser.download_to(self.folder)
-        self.browser.click("dd a")
+        self.click("dd a")
         wait_until("the value is saved", lambda: saved.exists() and saved.stat().st_size)
         self.assertEqual(saved.read_text(), f'put "color" = "{value}"')
 
@@ -172,8 +138,8 @@ class InTheBrowser(ProcessTest):
         self.reads("#verdicts", MARKUP)
         self.picture("verify")
         recovery = "90:" + chain.blocks[90].hash.hex()
-        self.reads(".fails", recovery)
-        self.browser.type("#recoveries", "--accept-recovery " + recovery)
+        self.reads(".fails", f"{recovery}: enter that value under “Accepted recoveries”")
+        self.browser.type("#accept-recovery", "--accept-recovery " + recovery)
         self.reads("#verdicts", '"after-a-restore.proof" holds')
 
     def test_each_version_on_the_page_of_a_node_has_a_receipt(self):
@@ -197,7 +163,4 @@ class InTheBrowser(ProcessTest):
 
 
 if __name__ == "__main__":
-    if "--pictures" in sys.argv:
-        InTheBrowser.pictures = pathlib.Path(sys.argv.pop()).resolve()
-        InTheBrowser.pictures.mkdir(exist_ok=True)
-    unittest.main(argv=[word for word in sys.argv if not word.startswith("--")])
+    verifier_case.main()

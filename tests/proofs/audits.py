@@ -253,6 +253,7 @@ CASES = (
     ("invisible --absent k", 6, UNCOVERED), ("long", 0, LONG_KEY.decode()),
     ("invisible", 0, "".join(f"\\x{byte:02x}" for byte in INVISIBLE.encode())),
     ("put --key color --value green --author app", 0, ""), ("put --author bob", 6, "client"),
+    ("put --value green", 0, ""), ("put --value v", 6, "value"), ("whole --value v", 2, ""),
     ("put --key colour", 6, "did not change"), ("put --slot 38", 6, "39"),
     ("refused", 0, "holds: the request changed no key"), ("refused --key color", 3, "no key"),
     *((line, 2, "") for line in ("put --newest", "head --prefix k", "log --absent log/x",
