@@ -156,6 +156,8 @@ struct TraceCall {
   std::uint64_t life = 0;
   std::uint64_t after = 0;
   Micros within = 0;  ///< If the node is in another life now: how far back to begin.
+  /// Asks for an event with the node's whole state. Only the HTTP port sets it, for a new viewer.
+  bool wants_state = false;
 };
 
 using CallBody =
@@ -211,10 +213,12 @@ struct TracePart {
   Micros time = 0;         ///< Time of day, by the node's clock.
   bool gap = false;        ///< Events are missing before the first one.
   std::vector<TraceEvent> events = {};
-  /// If an injected crash follows the last event: "before sync", "after sync" or "failProcess", and its time
-  /// of day.
+  /// If the process ends after the last event: "before sync", "after sync", "failProcess", "wipe" or
+  /// "restart", and the time of day.
   std::string crash = {};
   Micros crash_time = 0;
+  /// For kTraceReplay, if the node has started within the requested time: what it found on its disk, as JSON.
+  std::string start = {};
 };
 /// Events in one part. If a part has this many, there may be more.
 inline constexpr std::size_t kMostTraceEvents = 50;

@@ -53,6 +53,11 @@ constexpr std::array<TraceRow, static_cast<std::size_t>(Verb::kLast) + 1> kRows 
     {Verb::kBase, "Base", kTraceBlocks, "ballot", "slot", ""},
     {Verb::kFetchPart, "FetchPart", kTraceBlocks, "ballot", "slot", ""},
     {Verb::kPart, "Part", kTraceBlocks, "ballot", "slot", "bytes"},
+    {Verb::kRequest, "request", kTraceReplay, "", "", ""},
+    {Verb::kReply, "reply", kTraceReplay, "", "", ""},
+    {Verb::kState, "state", kTraceReplay, "", "", ""},
+    {Verb::kUnchanged, "unchanged", kTraceReplay, "", "", ""},
+    {Verb::kGap, "gap", kTraceReplay, "", "", ""},
 }};
 
 bool IsRange(const TraceEvent& event) { return event.first != 0 && event.first != event.slot; }
@@ -147,7 +152,7 @@ std::string Describe(const TraceEvent& event) {
       return "and " + std::to_string(event.count) + " more of " +
              std::string(NameOfTraceKind(row.kind));
     default:
-      return DescribeMessage(event, row);
+      return row.kind == kTraceReplay ? std::string(row.name) : DescribeMessage(event, row);
   }
 }
 

@@ -2,6 +2,7 @@
 // The events of a node, for people who watch it (`trace`): plain data that nodes keep and send, and
 // the sentences that people read. The terms are those of core/paxos/rules.h.
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -18,6 +19,9 @@ inline constexpr std::uint32_t kTracePeers = 1;   ///< Who leads, and what nodes
 inline constexpr std::uint32_t kTraceBlocks = 2;  ///< Blocks: proposed, accepted, decided, fetched.
 inline constexpr std::uint32_t kTraceDisk = 4;    ///< What became durable.
 inline constexpr std::uint32_t kTraceHeartbeats = 8;
+/// What the page's timeline needs besides: writes, replies, the node's state, and the `detail` of other
+/// events. It contains keys and values. People can't select it, and released clients don't ask for it.
+inline constexpr std::uint32_t kTraceReplay = 16;
 /// Heartbeats are traced only if they are named.
 inline constexpr std::uint32_t kTraceAll = kTracePeers | kTraceBlocks | kTraceDisk;
 
@@ -74,7 +78,13 @@ enum class TraceVerb : std::uint8_t {
   kBase,
   kFetchPart,
   kPart,
-  kLast = kPart,
+  // The events of kTraceReplay (node/observe/trace_details.h).
+  kRequest,
+  kReply,
+  kState,
+  kUnchanged,
+  kGap,
+  kLast = kGap,
 };
 
 struct TraceRow {
@@ -100,8 +110,11 @@ struct TraceEvent {
   std::uint64_t count = 0;
   std::uint32_t by = 0;  ///< Bit i: node i has accepted what is decided.
   Refusal refusal = Refusal::kNone;
-  bool cut = false;  ///< It was not sent: the link is cut.
+  bool cut = false;         ///< It was not sent: the link is cut.
+  std::string detail = {};  ///< A JSON object with further fields for kTraceReplay, or empty.
 };
+/// Bytes of TraceEvent::detail, and of TracePart::start.
+inline constexpr std::size_t kMaxTraceDetailBytes = 8192;
 
 /// "Promise 4.2 <- 3, accepted 3.1, tip 41".
 [[nodiscard]] std::string Describe(const TraceEvent& event);

@@ -16,38 +16,57 @@ constexpr Micros kTracePatience = 1'000'000;
 
 }  // namespace
 
-TraceFeed::TraceFeed(const config::Cluster& cluster, const std::vector<NodeId>& nodes,
-                     std::uint32_t kinds, Environment environment, Micros began)
-    : environment_(std::move(environment)), kinds_(kinds), began_(began) {
+TraceFeed::TraceFeed(config::Cluster cluster, const std::vector<NodeId>& nodes, std::uint32_t kinds,
+                     Environment environment, Micros began)
+    : environment_(std::move(environment)),
+      cluster_(std::move(cluster)),
+      follows_members_(nodes.empty()),
+      kinds_(kinds),
+      began_(began) {
   view_.formed = environment_.formed;
   view_.kept_at = environment_.kept_at;
-  for (const NodeId node : nodes) {
-    sources_.push_back(
-        std::make_unique<Source>(Source{.link = {*cluster.Find(node), &environment_, &view_}}));
+  view_.file = &cluster_;
+  for (const config::NodeAddress& node : cluster_.nodes) {
+    if (follows_members_ || std::ranges::count(nodes, node.id) != 0) {
+      links_.try_emplace(node.id, node, &environment_, &view_);
+    }
+  }
+  AddSources();
+}
+
+void TraceFeed::AddSources() {
+  for (auto& [node, link] : links_) {
+    // A link is closed if its node has moved.
+    sources_.try_emplace(node, Source{.link = link}).first->second.opened = false;
   }
 }
 
 std::vector<TraceFeed::News> TraceFeed::Next() {
   std::vector<News> news;
   const Micros until = environment_.now() + kRound;
-  for (const auto& source : sources_) {
-    Ask(*source, &news);
+  if (view_.has_new_members) {
+    FollowMembers(&environment_, &view_, &links_);
+    AddSources();
+  }
+  for (auto& [node, source] : sources_) {
+    Ask(source, &news);
   }
   for (bool waits = true; waits && environment_.now() < until;) {
     waits = false;
-    for (const auto& source : sources_) {
-      if (!source->question) {
+    for (auto& [node, source] : sources_) {
+      if (!source.question) {
         continue;
       }
       const Micros slice = std::min(until, environment_.now() + kTraceSlice);
-      if (const auto reply = source->link.Receive(slice)) {
-        Take(*source, *reply, &news);
+      if (const auto reply = source.link.Receive(slice)) {
+        Take(source, *reply, &news);
       }
-      waits = waits || source->question;
+      waits = waits || source.question;
     }
   }
   const Micros now = environment_.now();
-  const bool more = std::ranges::any_of(sources_, [](const auto& one) { return one->has_more; });
+  const bool more =
+      std::ranges::any_of(sources_, [](const auto& one) { return one.second.has_more; });
   if (now < until && !more) {
     environment_.sleep(until - now);
   }
@@ -75,6 +94,9 @@ void TraceFeed::Ask(Source& source, std::vector<News>* news) {
   }
   if (source.question && !overdue) {
     return;
+  }
+  if (follows_members_) {
+    source.link.AskForMembers();
   }
   const Micros within = now - began_ + source.delay;
   const auto id = source.link.Send(api::TraceCall{kinds_, source.life, source.last, within});

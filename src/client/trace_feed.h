@@ -4,18 +4,19 @@
 // since the start are included.
 
 #include <cstdint>
-#include <memory>
+#include <map>
 #include <optional>
 #include <vector>
 
-#include "client/link/link.h"
+#include "client/link/route.h"
 
 namespace cairn::client {
 
 class TraceFeed {
  public:
-  /// Collects events of these kinds (api/trace.h) from these nodes of the cluster, since `began`.
-  TraceFeed(const config::Cluster& cluster, const std::vector<NodeId>& nodes, std::uint32_t kinds,
+  /// Collects events of these kinds (api/trace.h) from these nodes of the cluster, since `began`. No nodes
+  /// mean all, also those that become members later.
+  TraceFeed(config::Cluster cluster, const std::vector<NodeId>& nodes, std::uint32_t kinds,
             Environment environment, Micros began);
   TraceFeed(const TraceFeed&) = delete;
   TraceFeed& operator=(const TraceFeed&) = delete;
@@ -38,7 +39,7 @@ class TraceFeed {
 
  private:
   struct Source {
-    Link link;
+    Link& link;
     std::optional<std::uint64_t> question = std::nullopt;  // the open call
     Micros asked_at = 0;
     Micros delay = 0;  // how late the node may read a call
@@ -49,14 +50,18 @@ class TraceFeed {
     std::uint64_t life = 0;
     std::uint64_t last = 0;
   };
+  void AddSources();
   void Ask(Source& source, std::vector<News>* news);
   void Take(Source& source, const api::ClientReply& reply, std::vector<News>* news);
 
   Environment environment_;
+  config::Cluster cluster_;
   ClusterView view_;
+  Links links_;
+  bool follows_members_;
   std::uint32_t kinds_;
   Micros began_;
-  std::vector<std::unique_ptr<Source>> sources_;
+  std::map<NodeId, Source> sources_;
 };
 
 }  // namespace cairn::client

@@ -70,6 +70,8 @@ door::etcd::Facts EtcdFactsOf(const config::Cluster& cluster, NodeId self,
   return facts;
 }
 
+}  // namespace
+
 door::StartFacts StartFactsOf(const DurableState& memory) {
   return {.time = system::WallNow(),
           .incarnation = memory.directory.identity().incarnation,
@@ -83,8 +85,6 @@ door::StartFacts StartFactsOf(const DurableState& memory) {
           .replayed = memory.recovered.head.decided - memory.start.saved_state,
           .keys = memory.start.counted_all_keys ? std::optional(memory.start.keys) : std::nullopt};
 }
-
-}  // namespace
 
 door::HttpFacts FactsOf(const config::Cluster& cluster, NodeId self, std::uint16_t dev_port) {
   door::HttpFacts facts;
@@ -109,7 +109,7 @@ std::shared_ptr<EtcdMetrics> MakeEtcdMetrics(std::shared_ptr<const Metrics> own,
 
 std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
                                          const config::Cluster& cluster, NodeId self,
-                                         const DurableState& memory,
+                                         const DurableState& memory, const door::StartFacts& start,
                                          const std::shared_ptr<CertificateWatch>& certificates,
                                          const std::shared_ptr<Metrics>& metrics,
                                          const std::shared_ptr<EtcdMetrics>& of_etcd,
@@ -131,7 +131,7 @@ std::unique_ptr<door::Door> AddHttpDoors(std::unique_ptr<door::Door> door,
     door::HttpFacts facts = FactsOf(cluster, self, surroundings.dev_port);
     facts.metrics = [metrics] { return metrics->Text(); };
     facts.log = surroundings.log;
-    facts.start = StartFactsOf(memory);
+    facts.start = start;
     facts.tls = tls;
     facts.listen = listen;
     facts.most_connections = limits.http;

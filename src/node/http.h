@@ -42,12 +42,14 @@ struct Surroundings {
 [[nodiscard]] std::shared_ptr<EtcdMetrics> MakeEtcdMetrics(std::shared_ptr<const Metrics> own,
                                                            const Hash& cluster);
 
+[[nodiscard]] door::StartFacts StartFactsOf(const DurableState& memory);
+
 /// Returns all doors of the node as one: the given one, and those whose ports are in the cluster file.
 /// The result is a ClientFaults if the cluster allows faults.
 [[nodiscard]] std::unique_ptr<door::Door> AddHttpDoors(
     std::unique_ptr<door::Door> door, const config::Cluster& cluster, NodeId self,
-    const DurableState& memory, const std::shared_ptr<CertificateWatch>& certificates,
-    const std::shared_ptr<Metrics>& metrics, const std::shared_ptr<EtcdMetrics>& of_etcd,
-    const Surroundings& surroundings);
+    const DurableState& memory, const door::StartFacts& start,
+    const std::shared_ptr<CertificateWatch>& certificates, const std::shared_ptr<Metrics>& metrics,
+    const std::shared_ptr<EtcdMetrics>& of_etcd, const Surroundings& surroundings);
 
 }  // namespace cairn::node

@@ -64,11 +64,15 @@ Result<std::unique_ptr<Node>> Node::Open(const config::Cluster& cluster, NodeId 
   const auto metrics = std::make_shared<Metrics>(memory->directory.path());
   const auto of_etcd = MakeEtcdMetrics(metrics, memory->directory.identity().cluster);
   const auto certificates = std::make_shared<CertificateWatch>(*cluster.Find(self));
-  std::unique_ptr<door::Door> all = AddHttpDoors(std::move(door).value(), cluster, self, *memory,
-                                                 certificates, metrics, of_etcd, surroundings);
-  return std::unique_ptr<Node>(new Node(cluster, self, memory, std::move(peers).value(),
-                                        std::move(all), metrics, of_etcd, certificates,
-                                        surroundings));
+  const door::StartFacts start = StartFactsOf(*memory);
+  std::unique_ptr<door::Door> all =
+      AddHttpDoors(std::move(door).value(), cluster, self, *memory, start, certificates, metrics,
+                   of_etcd, surroundings);
+  std::unique_ptr<Node> node(new Node(cluster, self, memory, std::move(peers).value(),
+                                      std::move(all), metrics, of_etcd, certificates,
+                                      surroundings));
+  node->trace_.NoteStart(start.time, text::Dump(door::StartJson(start)));
+  return node;
 }
 
 Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
@@ -88,7 +92,8 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
       replica_(ReplicaOptions(cluster, *memory, surroundings), memory->recovered,
                memory->machine.get(), last_turn_),
       trace_(
-          &replica_, [this](NodeId node) { return peers_->IsCut(node); }, last_turn_),
+          &replica_, memory, [this](NodeId node) { return peers_->IsCut(node); },
+          [this] { return Report(); }, last_turn_),
       news_([](const std::string& line) { spdlog::info(line); }),
       member_news_([](const std::string& line) { spdlog::info(line); }),
       settings_(cluster, memory, peers_.get(), door_.get(), &replica_, certificates_.get()),
@@ -97,10 +102,9 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
       checkpointer_(&replica_.transfer(), memory, metrics_.get(),
                     {surroundings.archive, [this](const auto& wait) { driver_.WhileBeating(wait); },
                      [this] { return replica_.Report().full; }}),
-      service_(door_.get(), &replica_, memory, cluster.name,
+      service_(door_.get(), &replica_, memory, &trace_, cluster.name,
                {.report = [this] { return Report(); },
                 .fault = [this](const api::FaultCall& call) { return DoFault(call); },
-                .trace = [this](const api::TraceCall& call) { return trace_.Tell(call); },
                 .reload = [this] { return Reload(); },
                 .answered = [this](Asked what, Code code,
                                    Micros took) { metrics_->Answered(what, code, took); }}),
@@ -134,12 +138,7 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
   if (cluster.allow_faults && cluster.Find(self)->http_port != 0) {
     trace_.RecordForPage();
   }
-  driver_.stops().OnCrash([this](const char* when) {
-    if (trace_.IsPolled()) {
-      trace_.NoteCrash(when);
-      service_.DeliverLastTrace();
-    }
-  });
+  driver_.stops().OnCrash([this](const char* when) { service_.DeliverLastTrace(when); });
   settings_.FollowMembers();
   key_checked_ = !memory->recovered.heads.origin.empty();  // by Open
   memory->recovered.blocks.clear();
@@ -238,6 +237,7 @@ bool Node::ListenOnly(const std::vector<int>& fds) {
   peers_->StayPaused();
   service_.TakeCallsWhilePaused(kMessagesATurn);
   service_.AnswerQuestions();
+  trace_.Turned(system::MonotonicNow());
   return called;
 }
 
@@ -346,10 +346,12 @@ Result<std::string> Node::ChangeLink(bool cut, NodeId a, NodeId b) {
   const system::LogPeer about{peer};
   if (cut) {
     peers_->FailLink(peer);
+    trace_.StateChanged();
     spdlog::warn("{} is cut, in both directions", link);
     return link + " is cut, in both directions";
   }
   peers_->FixLink(peer);
+  trace_.StateChanged();
   spdlog::warn("{} is restored", link);
   return link + " is restored";
 }
@@ -370,6 +372,7 @@ Result<std::string> Node::Stop(const api::FaultCall& call) {
   if (!done.ok()) {
     return done;
   }
+  trace_.StateChanged();
   std::string words = "node " + std::to_string(self_) + ": " + done.value();
   const system::LogPeer about{call.kind != api::FaultCall::Kind::kDelay ? 0
                               : call.b != 0                             ? call.b

@@ -61,6 +61,9 @@ class Node {
     return reason && reason->kind == replica::ExitReason::Kind::kInstalled;
   }
 
+  /// Gives the watchers of the trace the last events. Requires: must_restart().
+  void EndTrace() { service_.DeliverLastTrace(is_wiped() ? "wipe" : "restart"); }
+
   /// Begins to stop (departure.h). Call RunOnce until HasLeft.
   void Leave() { departure_.Begin(system::MonotonicNow()); }
   [[nodiscard]] bool HasLeft() const { return departure_.over() || driver_.stops().paused(); }

@@ -6,64 +6,73 @@ import { Recording } from './recording.js';
 import { captionOf, gridOf } from './rows.js';
 import { stateAt } from './replay.js';
 import { Scene } from './scene.js';
-import { isRecorded, LANDMARKS, landmarkIn, stepsOf } from './steps.js';
+import { isRecorded, LANDMARKS, landmarksIn, stepsOf } from './steps.js';
 
-const sync = (node, ballot, accepted, slot, decided = 3) => [[node, { verb: 'synced', ballot, accepted, slot, decided }]];
+// A block's hash is its name here.
+const WRITES = { pay: 'pay=100', tip: 'tip=5' };
+const block = (hash, id = hash) => [{ slot: 4, hash, count: 1, ids: [id] }];
+const sync = (node, ballot, accepted, slot, blocks = [], decided = 3) =>
+  [[node, { verb: 'synced', ballot, accepted, slot, decided, blocks, written: blocks[0]?.slot ?? slot + 1 }]];
 const send = (from, receivers, verb, fields, deaf = 0) => [
   ...receivers.map((to) => [from, { verb, to, ...fields }]),
   ...receivers.filter((to) => to !== deaf).map((to) => [to, { verb: 'received', message: verb, from, ...fields }])];
+const summary = (key, value) => ({ op: 'put', key: `"${key}"`, value: `"${value}"` });
+const request = (node, id, label = WRITES[id]) => [[node, { verb: 'request', id, request: summary(...label.split('=')) }]];
+const reply = (node, id, fields) => [[node, { verb: 'reply', id, outcome: 'ok', slot: 4, reason: '', awaited: true, ...fields }]];
+const state = (node, role, fields) => [[node, { verb: 'state', role, faults: [], full: false, members_at: 1,
+  links: Object.fromEntries([1, 2, 3].filter((id) => id !== node).map((id) => [id, 'up'])), members: [1, 2, 3].map((id) => ({ id, role: 'voter' })), ...fields }]];
 
 // Leader 3 crashes after its sync of slot 4, which only node 1 has received. Node 2 wins the election.
 const LESSON = [
-  send(3, [1, 2], 'Accept', { ballot: '9.3', slot: 4 }, 2), sync(3, '9.3', '9.3', 4), [[3, { verb: 'crash', when: 'after sync' }]],
-  sync(1, '9.3', '9.3', 4), send(1, [3], 'Accepted', { ballot: '9.3', slot: 4 }, 3),
-  sync(2, '10.2', '9.3', 3), send(2, [1, 3], 'Prepare', { ballot: '10.2' }, 3),
+  request(3, 'pay'), send(3, [1, 2], 'Accept', { ballot: '9.3', slot: 4 }, 2), sync(3, '9.3', '9.3', 4, block('pay')), [[3, { verb: 'crash', when: 'after sync' }]],
+  sync(1, '9.3', '9.3', 4, block('pay')), send(1, [3], 'Accepted', { ballot: '9.3', slot: 4 }, 3),
+  state(2, 'candidate'), sync(2, '10.2', '9.3', 3), send(2, [1, 3], 'Prepare', { ballot: '10.2' }, 3),
   sync(1, '10.2', '9.3', 4), send(1, [2], 'Promise', { ballot: '10.2', accepted: '9.3', slot: 4 }),
-  send(2, [1], 'AcceptSync', { ballot: '10.2', slot: 4 }), sync(2, '10.2', '10.2', 4),
+  state(2, 'leader'), send(2, [1], 'AcceptSync', { ballot: '10.2', slot: 4 }), sync(2, '10.2', '10.2', 4, block('pay')),
   sync(1, '10.2', '10.2', 4), send(1, [2], 'Accepted', { ballot: '10.2', slot: 4 }),
-  [4, 5].map((slot) => [2, { verb: 'decided', ballot: '10.2', first: slot, slot, by: [1, 2] }]),
+  [4, 5].map((slot) => [2, { verb: 'decided', ballot: '10.2', first: slot, slot, by: [1, 2], blocks: slot === 4 ? block('pay') : [] }]),
   send(3, [1], 'Fetch', { first: 4, slot: 5 }), send(1, [3], 'Blocks', { first: 4, slot: 5, count: 2 }),
 ].flat();
 
-const STATUS = [1, 2, 3].map((id) => [id, { verb: 'status', role: id === 3 ? 'leader' : 'follower', promised: '9.3', accepted: '9.3', decided: 3, tip: 3 }]);
+const STATUS = [1, 2, 3].flatMap((id) => state(id, id === 3 ? 'leader' : 'follower', { decided: 3, blocks: [], disk: { promised: '9.3', accepted: '9.3', decided: 3, tip: 3 } }));
 
 // Only leader 3 has slot 4 when it crashes. Node 2 decides another block there, and node 3 returns.
-const LOSS = [
-  STATUS, sync(3, '9.3', '9.3', 4), [[3, { verb: 'crash', when: 'after sync' }]],
+const lossTo = (id, label) => [
+  STATUS, request(3, 'pay'), sync(3, '9.3', '9.3', 4, block('pay')), [[3, { verb: 'crash', when: 'after sync' }]],
   sync(2, '10.2', '9.3', 3), send(2, [1], 'Prepare', { ballot: '10.2' }),
   sync(1, '10.2', '9.3', 3), send(1, [2], 'Promise', { ballot: '10.2', accepted: '9.3', slot: 3 }),
-  send(2, [1], 'AcceptSync', { ballot: '10.2', slot: 3 }), sync(2, '10.2', '10.2', 3), sync(1, '10.2', '10.2', 3),
-  send(2, [1], 'Accept', { ballot: '10.2', slot: 4 }), sync(2, '10.2', '10.2', 4),
-  sync(1, '10.2', '10.2', 4), send(1, [2], 'Accepted', { ballot: '10.2', slot: 4 }),
-  [[2, { verb: 'decided', ballot: '10.2', first: 4, slot: 4, by: [1, 2] }]], sync(2, '10.2', '10.2', 4, 4),
-  [[3, { verb: 'start', same_disk: true }]], [1, 2, 3].flatMap(() => send(3, [2], 'Behind', { ballot: '10.2', slot: 3 })),
-  send(2, [3], 'AcceptSync', { ballot: '10.2', slot: 4, count: 1 }), sync(3, '10.2', '10.2', 4, 4),
+  state(2, 'leader'), send(2, [1], 'AcceptSync', { ballot: '10.2', slot: 3 }), sync(2, '10.2', '10.2', 3), sync(1, '10.2', '10.2', 3),
+  request(2, id, label), send(2, [1], 'Accept', { ballot: '10.2', slot: 4 }), sync(2, '10.2', '10.2', 4, block('new', id)),
+  sync(1, '10.2', '10.2', 4, block('new', id)), send(1, [2], 'Accepted', { ballot: '10.2', slot: 4 }),
+  [[2, { verb: 'decided', ballot: '10.2', first: 4, slot: 4, by: [1, 2], blocks: block('new', id) }]], reply(2, id), sync(2, '10.2', '10.2', 4, [], 4),
+  [[3, { verb: 'start', promised: '9.3', accepted: '9.3', decided: 3, tip: 4 }]],
+  state(3, 'follower', { decided: 3, blocks: block('pay'), disk: { promised: '9.3', accepted: '9.3', decided: 3, tip: 4 } }),
+  [1, 2, 3].flatMap(() => send(3, [2], 'Behind', { ballot: '10.2', slot: 3 })),
+  send(2, [3], 'AcceptSync', { ballot: '10.2', slot: 4, count: 1 }), sync(3, '10.2', '10.2', 4, block('new', id), 4),
 ].flat();
+const LOSS = lossTo('tip');
 
-const put = (key, value) => ({ slot: 4, hash: key, requests: [{ op: 'put', key: `"${key}"`, value: `"${value}"` }] });
-
+function scenesOf(recording) {
+  const { steps, events, facts } = stepsOf(recording.ordered());
+  return steps.map((step) => Object.assign(step, { scene: new Scene(stateAt(events, step), { ids: [1, 2, 3], facts }, step) }));
+}
 function play(script, skew = () => 0, limit = undefined) {
   const recording = new Recording(isRecorded, limit);
-  for (const id of [1, 2, 3]) {
-    recording.take(id, null, script.flatMap(([node, event], i) => (node === id ? [{ ...event, time: 1e9 + 100 * i + skew(id) }] : []))
-      .map((event, i) => ({ ...event, number: i + 1 })));
-  }
-  const isLoss = script.some(([, { verb }]) => verb === 'start');
-  const { steps, events, origins } = stepsOf(recording.ordered(), {
-    voters: 3, chain: new Map([[4, isLoss ? put('tip', 5) : put('pay', 100)]]), undecided: new Map(isLoss ? [['9.3/4', put('pay', 100)]] : []) });
-  return steps.map((step) => Object.assign(step, { scene: new Scene(stateAt(events, step), { ids: [1, 2, 3], voters: 3, origins }, step) }));
+  recording.load(script.map(([node, event], i) => ({ ...event, node, time: 1e9 + 100 * i + skew(node) })));
+  return scenesOf(recording);
 }
 /** Returns each node's promise and its cell of slot 4. */
 const disksAt = ({ scene }) => scene.grid(4).rows.map(({ facts, cells }) => {
-  const { state, block, variant } = cells.find(({ slot }) => slot === 4);
-  return [facts?.promised ?? '?', state, block && labelOf(block), variant && 'rival'].filter(Boolean).join(' ');
+  const { state: kind, block: held, variant } = cells.find(({ slot }) => slot === 4);
+  return [facts?.promised ?? '?', kind, held?.requests && labelOf(held), variant && 'rival'].filter(Boolean).join(' ');
 });
 const sentences = (steps, landmark) => steps.filter(LANDMARKS[landmark]).map(({ sentence }) => sentence).join('\n');
+const landmarkIn = (steps, name) => landmarksIn(steps, name).at(-1) ?? -1;
 
 const TESTS = {
   theLessonWithAnyClocks() {
     for (const skew of [() => 0, (id) => id * 5e6, (id) => -id * 5e6]) {
-      const steps = play(LESSON, skew);
+      const steps = play([...STATUS, ...LESSON], skew);
       assert.deepStrictEqual(steps.filter(({ node }) => node === 1).map(({ label }) => label),
         ['sync', 'Accepted', 'sync', 'Promise', 'sync', 'Accepted', 'Blocks']);
       assert.ok(steps.flatMap(({ messages }) => messages).every(({ end, arrival }) => !arrival || arrival.x > end));
@@ -84,7 +93,7 @@ const TESTS = {
     assert.deepStrictEqual(steps.filter(({ node }) => node < 0).map(({ label }) => label), ['pay=100', 'no ack']);
 
     const later = play([...STATUS, ...LESSON, [2, { verb: 'crash', when: 'failProcess' }]]);
-    assert.strictEqual(landmarkIn(later, 'Surviving write'), -1, 'the write belongs to an older crash');
+    assert.deepStrictEqual(['Crash', 'Surviving write'].map((name) => landmarksIn(later, name).length), [2, 1], 'earlier landmarks stay within reach');
     const stopped = play([...STATUS, ...LESSON, ...[1, 2, 3].map((id) => [id, { verb: 'silent' }])]);
     assert.deepStrictEqual(['Crash', 'Surviving write'].map((name) => stopped[landmarkIn(stopped, name)].verb), ['crash', 'decided']);
   },
@@ -100,59 +109,80 @@ const TESTS = {
     assert.strictEqual(steps.filter(({ node, verb }) => node === 2 && verb === 'synced').length, 3, 'the idle sync is hidden');
   },
 
-  aGapHidesTheStateUntilTheNextSync() {
+  aWriteIsIdentifiedByItsRequestAndNotByItsLabel() {
+    assert.match(sentences(play(lossTo('twin', WRITES.pay)), 'Lost write'), /breaks no promise/);
+    const retried = play(lossTo('pay'));
+    assert.match(sentences(retried, 'Lost write'), /The write itself is not lost.* slot 4/);
+    assert.deepStrictEqual(retried.filter(({ verb }) => verb === 'Request').map(({ isRetry }) => isRetry), [false, true]);
+  },
+
+  onlyAnAwaitedSuccessIsAnAcknowledgement() {
+    const labelFor = (fields, ...more) => play([...request(1, 'pay'), ...reply(1, 'pay', fields), ...more]).at(-1).label;
+    assert.deepStrictEqual([{}, { awaited: false }, { outcome: 'unavailable' }, { outcome: 'unknown_outcome' }, { outcome: 'condition_failed' }, { outcome: 'not_found' }]
+      .map((fields) => labelFor(fields)), ['ok', 'client gone', 'refused', 'unknown', 'failed', 'no change']);
+    assert.strictEqual(labelFor({ outcome: 'condition_failed' }, [2, { verb: 'unchanged', blocks: block('pay') }]), 'no change');
+  },
+
+  aPartitionCountsOnceBothEndsReportIt() {
+    const apart = [state(3, 'leader', { links: { 1: 'silent', 2: 'silent' } }), state(1, 'follower', { links: { 2: 'up', 3: 'silent' } }),
+      state(2, 'follower', { links: { 1: 'up', 3: 'silent' } })].flat();
+    assert.deepStrictEqual(play([...STATUS, ...apart]).map(({ label, scene }) => `${label}: ${scene.headline().words}`), [
+      'lost 3: Node 3 leads; node 1 has lost contact with the leader.', 'lost 3: No node leads a majority; node 3 is cut off.']);
+  },
+
+  aGapHidesTheStateUntilTheNextReport() {
     const at = LOSS.findIndex(([, { verb }]) => verb === 'crash');
     const steps = play(Object.assign([...LOSS], { [at]: [3, { verb: 'gap' }] }));
     const gap = steps.find(({ verb }) => verb === 'gap');
     assert.strictEqual(disksAt(gap)[2], '? unknown');
     assert.match(gap.scene.headline().reason, /does not show the state of node 3/);
-    assert.match(sentences(steps, 'Restart'), /does not show what its disk holds/);
-    assert.deepStrictEqual([sentences(steps, 'Lost write'), steps.filter(({ verb }) => verb === 'NoAck')], ['', []]);
+    assert.deepStrictEqual(steps.filter(({ verb }) => verb === 'NoAck'), []);
     assert.strictEqual(disksAt(steps.at(-1))[2], '10.2 decided tip=5');
   },
 
-  aPageThatOpensLateTakesTheStateFromTheStatus() {
-    const recording = new Recording(isRecorded);
-    const status = { role: 'leader', promised: '9.1', accepted: '9.1', decided: 3, tip: 3, links: { 2: 'cut' } };
-    recording.take(1, { time: 1, tip: 0 }, [{ verb: 'gap', number: 1, time: 1e9 }]);
-    [1, 2].forEach(() => recording.takeStatus(1, status));
-    recording.take(1, null, [{ verb: 'Accept', to: 2, cut: true, ballot: '9.1', slot: 4, number: 2, time: 2e9 }]);
-    const { steps, events, origins } = stepsOf(recording.ordered(), { voters: 2, chain: new Map(), undecided: new Map() });
-    const at = (verb) => steps.filter((step) => step.verb === verb).map((step) => new Scene(stateAt(events, step), { ids: [1, 2], voters: 2, origins }, step))[0];
-    assert.deepStrictEqual([at('gap').node(1).disk, at('Request').node(1).disk.tip, at('Request').link(1, 2)], [null, 3, 'cut']);
+  aFullRecordingKeepsItsCrashesAndNamesWhatItOmits() {
+    const writes = Array.from({ length: 3000 }, (_, i) => [...request(2, `w${i}`, `key=${i}`), ...sync(2, '10.2', '10.2', 5 + i), ...reply(2, `w${i}`)]).flat();
+    const steps = play([...LOSS, ...writes], () => 0, 1000);
+    assert.ok(steps.length < 1000);
+    assert.strictEqual(sentences(steps, 'Lost write'), sentences(play(LOSS), 'Lost write'));
+    const omitted = steps.findIndex(({ verb }) => verb === 'omitted');
+    assert.deepStrictEqual([steps[omitted].scene.headline().words, steps[omitted].scene.node(2).disk.tip > 100], ['Node 2 leads.', true]);
+    assert.strictEqual(steps.at(-1).scene.node(2).disk.tip, 3004);
   },
 
-  droppedEventsStillGiveTheState() {
-    const [all, last] = [play(LOSS), play(LOSS, () => 0, 4)];
-    assert.ok(last.length < 5);
-    assert.deepStrictEqual(disksAt(last.at(-1)).map((disk) => disk.split(' ')[0]), disksAt(all.at(-1)).map((disk) => disk.split(' ')[0]));
+  aRecordingSurvivesAReload() {
+    const [before, after] = [new Recording(isRecorded), new Recording(isRecorded)];
+    const stream = [{ verb: 'synced', number: 1, time: 2 }, { verb: 'synced', number: 2, time: 3, slot: 1 }];
+    before.take(1, { time: 1, tip: 0 }, stream.slice(0, 1));
+    after.resume(JSON.parse(JSON.stringify([...before.lanes])));
+    after.take(1, { time: 1, tip: 0 }, stream);
+    assert.strictEqual(after.ordered().map(({ verb }) => verb).join(' '), 'start synced synced');
   },
 
   invisibleCharactersAreEscaped() {
-    assert.strictEqual(labelOf(put('a\u202eb', '</script>')), 'a\\u{202e}b=</script>');
+    assert.strictEqual(labelOf({ requests: [summary('a\u202eb', '</script>')] }), 'a\\u{202e}b=</script>');
   },
 
   anyEventMayBeMissing() {
-    LESSON.forEach(([node, lost], i) => {
-      const steps = play(Object.assign([...LESSON], { [i]: [node, { verb: 'gap' }] }));
-      steps.forEach(({ label, sentence, x }) => assert.doesNotMatch(`${x} ${label} ${sentence}`, /undefined|null|false|NaN| {2}|\. (?![A-Z])/));
+    LESSON.forEach(([node], i) => {
+      const steps = play([...STATUS, ...Object.assign([...LESSON], { [i]: [node, { verb: 'gap' }] })]);
+      steps.forEach(({ label, sentence, x, scene }) => assert.doesNotMatch(`${x} ${label} ${sentence} ${scene.headline().words} ${scene.headline().reason}`.trim(), /undefined|null|false|NaN| {2}|\. (?![A-Z])/));
       assert.strictEqual(steps.filter(({ label }) => label === 'gap').length, 1);
-      if (lost.message === 'Promise') {
-        assert.strictEqual(sentences(steps, 'Surviving write'), '', 'nothing is guessed');
-      }
     });
   },
 
-  repeatsGapsRestartsAndTheBound() {
-    const recording = new Recording(isRecorded, 900);
+  repeatsGapsRestartsAndSilences() {
+    const recording = new Recording(isRecorded);
     const syncs = (...numbers) => numbers.map((number) => ({ verb: 'synced', number, time: 10 + number }));
     recording.take(1, { time: 1, tip: 0 }, syncs(1, 2));
     recording.take(1, { time: 1, tip: 0 }, syncs(1, 2, 5));
     recording.take(1, { time: 20, tip: 4, replayed: 2 }, [{ verb: 'crash', number: 1, time: 21 }]);
     recording.lose(1);
     assert.strictEqual(recording.ordered().map(({ verb }) => verb).join(' '), 'start synced synced gap synced silent start replay crash');
-    recording.take(3, null, syncs(...Array(5000).keys()));
-    assert.strictEqual(recording.ordered().filter(({ isDropped }) => !isDropped).length, 900);
+    recording.take(2, null, syncs(1));
+    recording.lose(2);
+    recording.take(2, null, [{ verb: 'crash', number: 2, time: 30 }]);
+    assert.deepStrictEqual(recording.ordered().filter(({ node }) => node === 2).map(({ verb }) => verb), ['synced', 'crash'], 'a late report of a crash is no silence');
   },
 
   theGrid() {

@@ -1,48 +1,23 @@
 """`cairn trace --html` records a cluster, and the state that the page derives for each step agrees
 with `cairn inspect` and `cairn status`. tests/acceptance/page.py opens recordings in a browser."""
 
-import json
-import pathlib
-import re
-import shutil
-import signal
-import subprocess
-
 from harness.case import ProcessTest
-from harness.cluster import PATIENCE, PROGRAM, clean_environment, die_with_the_tests, wait_until
-from harness.tools import require
-from process.http_input_test import PAGE
+from harness.cluster import wait_until
+from harness.page import HeadlessPage, Recorder, scripts_in
+
+
+def step_with(steps, text):
+    [step] = [step for step in steps if text in step["sentence"]]
+    return step
 
 
 class Replay(ProcessTest):
     def record(self):
         self.cluster = self.make_cluster(3).form()
-        self.file = self.cluster.directory / "crash.html"
-        log = self.cluster.directory / "recorder.log"
-        with log.open("wb") as output:
-            self.recorder = self.cluster.adopt(subprocess.Popen(
-                [PROGRAM, "trace", "--html", self.file, "--timeout", "60"],
-                stdin=subprocess.DEVNULL, stdout=output, stderr=output,
-                env=clean_environment(CAIRN_CONFIG=self.cluster.config),
-                preexec_fn=die_with_the_tests))
-        wait_until("the recording has begun", lambda: b"watching" in log.read_bytes())
-        self.log = log
+        self.recorder = Recorder(self, self.cluster.config)
 
     def steps(self):
-        """Ends the recording, and returns its steps, followed by the step "end"."""
-        self.recorder.send_signal(signal.SIGTERM)
-        self.assertEqual(self.recorder.wait(PATIENCE), 0, self.log.read_text("utf-8"))
-        self.assertIn("contains keys and values", self.log.read_text("utf-8"))
-        data, script = re.findall(r"(?s)<script[^>]*>(.*?)</script>", self.file.read_text("utf-8"))
-        folder = shutil.copytree(PAGE, self.cluster.directory / "page")
-        shutil.copy(pathlib.Path(__file__).with_name("page_replay.mjs"), folder)
-        (folder / "package.json").write_text('{"type": "module"}')
-        (folder / "bundle.js").write_text(script, "utf-8")  # Two equal names would not parse.
-        for words in (["--check", "bundle.js"], ["page_replay.mjs"]):
-            done = subprocess.run([require("node"), *words], cwd=folder, input=data,
-                                  capture_output=True, encoding="utf-8", timeout=300, check=False)
-            self.assertEqual(done.returncode, 0, done.stderr)
-        return json.loads(done.stdout)
+        return HeadlessPage(self, self.cluster.directory).steps_of(self.recorder.end())
 
     def crash(self, when, delay=0):
         """Crashes the leader in a write, restarts it, and returns it with what its disk held."""
@@ -56,8 +31,7 @@ class Replay(ProcessTest):
         disk = cluster.cairn("inspect", str(cluster[leader].data), "--json").json
         cluster.put("missed", "1")
         cluster.start(leader)
-        wait_until("the recorder has found the node again",
-                   lambda: f"node {leader} answers" in self.log.read_text("utf-8"))
+        self.recorder.logs(f"node {leader} answers")
         # The node can fetch all blocks from a follower before the new leader's ballot reaches it.
         wait_until("all nodes have promised and accepted one ballot", lambda: len(
             {node[field] for node in cluster.settle() for field in ("promised", "accepted")}) == 1)
@@ -70,27 +44,26 @@ class Replay(ProcessTest):
         chain = {block["slot"]: block["hash"] for block in self.cluster.chain(leader)}
         steps = self.steps()
 
-        for verb in ("crash", "start"):
-            [shown] = [step["nodes"][leader - 1] for step in steps if step["verb"] == verb]
-            for field in ("promised", "accepted", "decided", "tip"):
-                self.assertEqual(shown.get(field), disk[field], (verb, field))
-            stored = {block["slot"]: block for block in disk["blocks"]}
-            for cell in shown["cells"]:
-                block = stored.get(cell["slot"])
+        stored = {block["slot"]: block for block in disk["blocks"]}
+        for text in ("crashes just", "starts, and finds", " replays "):
+            shown = step_with(steps, text)["disks"][str(leader)]
+            self.assertEqual(shown["ballots"], [disk["promised"], disk["accepted"]], text)
+            for slot, cell in shown["cells"].items():
+                block = stored.get(int(slot))
                 self.assertEqual(cell["state"], "empty" if not block else
                                  "decided" if block["decided"] else "accepted", cell)
-                if "hash" in cell:
-                    self.assertEqual(cell["hash"], block["hash"], cell)
+                self.assertEqual(cell["hash"], block and block["hash"][:12], cell)
 
         lost = [block["slot"] for block in disk["blocks"] if chain[block["slot"]] != block["hash"]]
-        self.assertEqual([step["lost"] for step in steps if "lost" in step], lost[:1])
+        self.assertEqual([step["sentence"].split(" its block in slot ")[1].split(" with")[0] for step in steps
+                          if " its block in slot " in step["sentence"]], [f"{slot} (pay=100)" for slot in lost[:1]])
 
-        for shown, report in zip(steps[-1]["nodes"], reports, strict=True):
-            for field in ("role", "promised", "accepted", "tip"):
-                self.assertEqual(shown[field], report[field], (report["id"], field))
-            self.assertEqual(shown["knows"], report["decided"])
-            self.assertIn({"slot": report["tip"], "state": "decided", "hash": report["tip_hash"],
-                           "label": "missed=1"}, shown["cells"])
+        for report in reports:
+            shown = steps[-1]["disks"][str(report["id"])]
+            self.assertEqual(steps[-1]["badges"][str(report["id"])], report["role"])
+            self.assertEqual(shown["ballots"], [report["promised"], report["accepted"]])
+            self.assertEqual(shown["cells"][str(report["tip"])], {
+                "state": "decided", "hash": report["tip_hash"][:12], "label": "missed=1", "unchanged": False})
 
     def test_a_crash_after_the_sync(self):
         self.check_crash("after")
@@ -108,13 +81,45 @@ class Replay(ProcessTest):
         self.cluster.settle()
         leader = self.cluster.leader()
         self.assertEqual(self.cluster.cairn("fault", "failProcess", str(leader)).code, 0)
-        wait_until("the recorder misses the node",
-                   lambda: "no longer answers" in self.log.read_text("utf-8"))
+        self.recorder.logs("no longer answers")
         self.cluster.stop()
-        labels = [cell.get("label", "") for cell in self.steps()[-1]["nodes"][leader - 1]["cells"]]
+        labels = [cell["label"] or "" for cell in self.steps()[-1]["disks"][str(leader)]["cells"].values()]
         self.assertIn('</script><!--=\\"RECORDING\\"\\u{202e}', labels)
         self.assertRegex("\n".join(labels), r'(?m)^big="(\\xff)+"... \(1048576 bytes\)$')
-        self.assertLess(self.file.stat().st_size, 400_000)
+        self.assertLess(self.recorder.file.stat().st_size, 400_000)
+
+    def test_a_killed_node_shows_its_disk_and_no_older_value_is_saved(self):
+        self.cluster = cluster = self.make_cluster(3).form()
+        cluster.put("password", "deleted-long-ago")
+        self.assertEqual(cluster.cairn("del", "password").code, 0)
+        cluster.settle()
+        self.recorder = Recorder(self, cluster.config)
+        cluster.put("color", "green")
+        cluster.settle()
+        cluster.kill(3)
+        self.recorder.logs("node 3 no longer answers")
+        disk = cluster.cairn("inspect", str(cluster[3].data), "--json").json
+        steps = self.steps()
+        self.assertNotRegex(self.recorder.file.read_text("utf-8"), "password|deleted-long-ago")
+        cells = step_with(steps, "Node 3 stops answering")["disks"]["3"]["cells"]
+        self.assertEqual([cells[str(block["slot"])]["hash"] for block in disk["blocks"][1:]],
+                         [block["hash"][:12] for block in disk["blocks"][1:]])
+        self.assertEqual(cells[str(disk["tip"] + 1)]["state"], "empty")
+
+    def test_a_key_with_prefixes_records_no_writes(self):
+        self.cluster = cluster = self.make_cluster(1)
+        key = cluster.directory / "keys/billing.key"
+        self.assertEqual(cluster.cairn("keys", "init").code, 0)
+        made = cluster.cairn("keys", "new", "billing", "--out", str(key))
+        with cluster.config.open("a") as file:
+            file.write(made.text + '\nprefixes = ["billing/"]\n')
+        cluster.form()
+        for words, is_shown in (([], True), (["--key", key], False)):
+            recorder = Recorder(self, cluster.config, *words)
+            cluster.put("secret", "treasure")
+            data = scripts_in(recorder.end())[0]
+            self.assertIn('"synced"', data)
+            self.assertEqual(["treasure" in data, '"ids":["' in data], [is_shown] * 2)
 
     def test_mistakes_are_reported_before_the_recording(self):
         cluster = self.make_cluster(1).form()

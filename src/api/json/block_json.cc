@@ -80,14 +80,16 @@ text::Json ValueJson(const Request& request) {
   return text::BytesJson(request.value);
 }
 
-/// Returns the put of a small transaction that is one put under a condition.
+/// Returns the put of a small transaction whose only write is one put under a condition.
 std::optional<api::TxnPut> ConditionalPutOf(const Request& request) {
   if (!api::IsTransaction(request.op) || request.value.size() > kShownTxnBytes) {
     return {};
   }
   const Result<api::Transaction> transaction = api::DecodeTransaction(request.value);
   if (!transaction.ok() || transaction->compares.empty() || transaction->then.size() != 1 ||
-      !transaction->otherwise.empty()) {
+      !std::ranges::all_of(transaction->otherwise, [](const api::TxnOperation& operation) {
+        return std::holds_alternative<api::TxnGet>(operation);
+      })) {
     return {};
   }
   const auto* const put = std::get_if<api::TxnPut>(&transaction->then.front());
@@ -110,6 +112,20 @@ text::Json RequestJson(const Request& request, const std::string& author) {
   return json;
 }
 
+text::Json RequestSummary(const Request& request) {
+  text::Json json{{"op", api::NameOf(request.op)},
+                  {"key", text::Quote(request.key, kShownKeyBytes)}};
+  const api::OperationRow* const row = api::FindOperation(request.op);
+  const std::optional<api::TxnPut> put = ConditionalPutOf(request);
+  if (put) {
+    json["may_put"] = text::Quote(put->key, kShownKeyBytes);
+  }
+  if (put || (row != nullptr && row->has_key && row->has_value)) {
+    json["value"] = text::Quote(put ? put->value : request.value, kShownKeyBytes);
+  }
+  return json;
+}
+
 text::Json BlockSummary(const Block& block) {
   text::Json json = HeaderJson(block);
   json["count"] = block.requests.size();
@@ -119,17 +135,9 @@ text::Json BlockSummary(const Block& block) {
     if (json["requests"].size() == kShownRequests) {
       break;
     }
-    json["requests"].push_back(
-        {{"op", api::NameOf(request.op)}, {"key", text::Quote(request.key, kShownKeyBytes)}});
-    text::Json& added = json["requests"].back();
-    const api::OperationRow* const row = api::FindOperation(request.op);
-    const std::optional<api::TxnPut> put = ConditionalPutOf(request);
-    if (put) {
-      added["may_put"] = text::Quote(put->key, kShownKeyBytes);
-    }
-    const bool is_put = put || (row != nullptr && row->has_key && row->has_value);
-    if (is_put && json["requests"].size() == 1) {
-      added["value"] = text::Quote(put ? put->value : request.value, kShownKeyBytes);
+    json["requests"].push_back(RequestSummary(request));
+    if (json["requests"].size() > 1) {
+      json["requests"].back().erase("value");
     }
   }
   return json;

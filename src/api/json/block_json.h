@@ -20,9 +20,12 @@ namespace cairn::json {
 [[nodiscard]] text::Json BlockJson(const Block& block,
                                    const std::function<std::string(const Author&)>& name_of);
 
+/// Fields: op key, and for a put also value; all are quoted and cut. A small transaction that is one put
+/// under a condition also has may_put and value, from that put.
+[[nodiscard]] text::Json RequestSummary(const Request& request);
+
 /// A block in a few hundred bytes, for those who watch the chain grow. Fields: slot hash prev_hash
-/// nonce time count bytes requests: op and key of the first ones, and the very first value, all cut. A
-/// small transaction that is one put under a condition also has may_put, the key of that put.
+/// nonce time count bytes requests: the summaries of the first ones, of which only the very first has its value.
 [[nodiscard]] text::Json BlockSummary(const Block& block);
 
 /// Adds `"unchanged": true` to the JSON of a block whose slot is in the list.

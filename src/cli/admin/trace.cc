@@ -63,7 +63,6 @@ class Watching {
   std::unique_ptr<client::TraceFeed> feed_;
   TraceMerge merge_;
   std::string html_;
-  std::optional<client::Client> asker_;
   std::optional<TraceRecording> recording_;
   std::set<NodeId> answering_;
   std::set<NodeId> refusing_;
@@ -87,9 +86,9 @@ Status Watching::Prepare(const TraceCommand& command, const GlobalOptions& globa
   timeout_ = timeout.value();
   client::Environment environment = streams_.environment(cluster.value());
   const Micros began = environment.now();  // Nodes may start while the members are learned.
-  asker_.emplace(std::move(cluster).value(), client::Options{.timeout = timeout_}, environment);
-  asker_->LearnMembers();
-  cluster_ = client::WithMembers(*asker_);
+  client::Client asker(std::move(cluster).value(), {.timeout = timeout.value()}, environment);
+  asker.LearnMembers();
+  cluster_ = client::WithMembers(asker);
   nodes_ = command.nodes;
   for (const NodeId node : nodes_) {
     if (cluster_.Find(node) == nullptr) {
@@ -104,13 +103,12 @@ Status Watching::Prepare(const TraceCommand& command, const GlobalOptions& globa
   }
   now_ = environment.now;
   feed_ = std::make_unique<client::TraceFeed>(
-      cluster_, nodes_, kinds.value() | (html_.empty() ? 0 : api::kTraceHeartbeats),
+      cluster_, command.nodes, kinds.value() | (html_.empty() ? 0 : api::kTraceReplay),
       std::move(environment), began);
   if (html_.empty()) {
-    asker_.reset();
     return Status::Ok();
   }
-  recording_.emplace(&*asker_, nodes_);
+  recording_.emplace(cluster_, nodes_);
   CatchEnd();
   // Fails now rather than after the lecture. An existing file keeps its content until the end.
   const bool exists = ::access(html_.c_str(), F_OK) == 0;
@@ -135,6 +133,7 @@ Status Watching::SaveRecording() {
       recording_->Add(news);
     }
   }
+  recording_->ReadDirectories();
   std::ofstream file;
   if (Status opened = OpenHtml(std::ios::trunc, &file); !opened.ok()) {
     return opened;

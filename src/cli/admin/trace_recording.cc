@@ -3,34 +3,27 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/json/block_json.h"
-#include "api/json/status_json.h"
 #include "base/common/check.h"
+#include "cli/offline/inspect.h"
 #include "node/door/http/page.h"
 #include "node/door/http/trace_tail.h"
 
 namespace cairn::cli {
 namespace {
 
-/// A node delivers its last events only if it was polled within a second, so no call may take long.
-constexpr Micros kRecordingTimeout = 300'000;
-/// The page shows at most this many slots.
-constexpr Slot kRecordedSlots = 8;
-
 /// Returns false for heartbeats, reads, leases and signatures, which the page does not show.
 bool IsRecorded(api::TraceVerb verb) {
   using enum api::TraceVerb;
   constexpr api::TraceVerb kOfPeers[] = {kPrepare,  kPromise,      kRefuse,
                                          kTakeOver, kForwardWrite, kMorePeers};
-  return (api::RowOf(verb).kind & (api::kTraceBlocks | api::kTraceDisk)) != 0 ||
+  return (api::RowOf(verb).kind & (api::kTraceBlocks | api::kTraceDisk | api::kTraceReplay)) != 0 ||
          std::ranges::count(kOfPeers, verb) != 0;
 }
 
 }  // namespace
 
-TraceRecording::TraceRecording(client::Client* client, const std::vector<NodeId>& nodes)
-    : client_(client) {
-  client_->SetTimeout(kRecordingTimeout);
+TraceRecording::TraceRecording(config::Cluster cluster, const std::vector<NodeId>& nodes)
+    : cluster_(std::move(cluster)) {
   for (const NodeId node : nodes) {
     lanes_[node] = {};
   }
@@ -38,120 +31,85 @@ TraceRecording::TraceRecording(client::Client* client, const std::vector<NodeId>
 
 void TraceRecording::Add(const client::TraceFeed::News& report) {
   using Kind = client::TraceFeed::News::Kind;
-  Lane& lane = lanes_.at(report.node);
   if (report.kind == Kind::kTold) {
-    AddPart(report.node, report.part);
-  } else if (report.kind != Kind::kAnswers && !lane.has_crashed) {
+    return AddPart(report.node, report.part);
+  }
+  Lane& lane = lanes_[report.node];
+  if (report.kind != Kind::kAnswers && std::exchange(lane.is_up, false)) {
     Append(report.node,
-           {{"verb", report.kind == Kind::kSilent ? "silent" : "gap"}, {"time", latest_ + 1}});
-    lane.needs_status = true;
-    lane.status.reset();
+           {{"verb", report.kind == Kind::kSilent ? "silent" : "gap"}, {"time", lane.heard}});
   }
 }
 
 void TraceRecording::AddPart(NodeId node, const api::TracePart& part) {
-  Lane& lane = lanes_.at(node);
-  const Micros began = part.events.empty() ? part.time : part.events.front().time - 1;
-  const bool has_restarted = lane.run != 0 && lane.run != part.life;
-  lane.run = part.life;
-  if (has_restarted) {
-    lane = {.run = part.life, .incarnation = lane.incarnation, .start = events_.size()};
-    Append(node, {{"verb", "start"}, {"time", began}});
+  Lane& lane = lanes_[node];
+  const Micros began = part.events.empty() ? part.time : part.events.front().time;
+  text::Json start = text::Json::parse(part.start, nullptr, /*allow_exceptions=*/false);
+  if (lane.run != part.life && (lane.run != 0 || start.is_object())) {
+    start = start.is_object() ? start : text::Json{{"time", began}};
+    start["verb"] = "start";
+    Append(node, std::move(start));
+  } else if (lane.has_crashed) {
+    return;
+  } else if (lane.run != 0 && !lane.is_up) {
+    Append(node, {{"verb", "answers"}, {"time", began}});
   }
   if (part.gap) {
     Append(node, {{"verb", "gap"}, {"time", began}});
-    lane = {.run = part.life, .incarnation = lane.incarnation, .start = lane.start};
   }
   for (const api::TraceEvent& event : part.events) {
-    AddEvent(node, event);
-  }
-  if (lane.status && (part.events.size() < api::kMostTraceEvents || !part.crash.empty())) {
-    (*lane.status)["time"] = part.crash.empty() ? part.time : part.crash_time;
-    Append(node, *std::exchange(lane.status, std::nullopt));
+    if (IsRecorded(event.verb)) {
+      text::Json json = door::TraceEventJson(event);
+      json.erase("text");
+      Append(node, std::move(json));
+    }
   }
   if (!part.crash.empty()) {
-    if (!std::exchange(lane.has_crashed, true)) {
-      Append(node, {{"verb", "crash"}, {"time", part.crash_time}, {"when", part.crash}});
-    }
-  } else if (const auto report = lane.needs_status ? StatusOf(node) : std::nullopt) {
-    const api::ReplicaStatus& now = report->replica;
-    if (const auto start = std::exchange(lane.start, std::nullopt)) {
-      events_[*start]["same_disk"] = report->incarnation == lane.incarnation;
-    }
-    lane.needs_status = false;
-    lane.incarnation = report->incarnation;
-    lane.status = text::Json{{"verb", "status"},
-                             {"role", now.role},
-                             {"promised", json::BallotJson(now.promised)},
-                             {"accepted", json::BallotJson(now.accepted)},
-                             {"decided", now.decided},
-                             {"tip", now.tip}};
-    FetchBlocks(node, now.decided - std::min(now.decided, kRecordedSlots), now.decided);
+    Append(node, {{"verb", "crash"}, {"time", part.crash_time}, {"when", part.crash}});
   }
-}
-
-void TraceRecording::AddEvent(NodeId node, const api::TraceEvent& event) {
-  // Heartbeats cross every link, so they show when a link is cut or restored.
-  std::set<NodeId>& cuts = lanes_.at(node).cuts;
-  if (event.to != 0 && (event.cut ? cuts.insert(event.to).second : cuts.erase(event.to) != 0)) {
-    Append(node, {{"verb", "links"}, {"time", event.time}, {"cuts", cuts}});
-  }
-  if (IsRecorded(event.verb)) {
-    text::Json json = door::TraceEventJson(event);
-    json.erase("text");
-    Append(node, std::move(json));
-  }
-  if (event.verb == api::TraceVerb::kDecided) {
-    FetchBlocks(node, std::max(event.first, event.slot - std::min(event.slot, kRecordedSlots)),
-                event.slot);
-  }
+  lane = {.run = part.life,
+          .heard = part.time,
+          .is_up = part.crash.empty(),
+          .has_crashed = !part.crash.empty()};
 }
 
 void TraceRecording::Append(NodeId node, text::Json event) {
-  latest_ = std::max(latest_, event["time"].get<Micros>());
   event["node"] = node;
   events_.push_back(std::move(event));
 }
 
-std::optional<api::StatusReport> TraceRecording::StatusOf(NodeId node) {
-  Result<api::StatusReport> report =
-      client::Expect<api::StatusReport>(client_->Ask(node, api::StatusCall{}, true));
-  return report.ok() ? std::optional(std::move(report).value()) : std::nullopt;
-}
-
-void TraceRecording::FetchBlocks(NodeId node, Slot first, Slot last) {
-  while (first <= last && (first == 0 || blocks_.contains(first))) {
-    ++first;
-  }
-  if (first > last || !client_->link(node).Connected()) {
-    return;
-  }
-  const Result<api::ChainPart> part =
-      client::Expect<api::ChainPart>(client_->Ask(node, api::ChainCall{first, last}, false));
-  if (!part.ok()) {
-    return;  // Another node's decision leads to the next attempt.
-  }
-  for (const BlockPtr& block : part->blocks) {
-    if (block->slot() <= part->decided) {
-      blocks_[block->slot()] = json::BlockSummary(*block);
+void TraceRecording::ReadDirectories() {
+  for (const auto& [node, lane] : lanes_) {
+    if (lane.is_up) {
+      continue;
+    }
+    Result<offline::Inspection> opened =
+        offline::Inspection::Open(config::DefaultDataDirectory(cluster_, node));
+    if (!opened.ok() || !opened->summary().problems.empty() ||
+        opened->summary().identity.node != node) {
+      continue;
+    }
+    offline::Inspection inspection = std::move(opened).value();
+    text::Json event{{"verb", "directory"}, {"time", lane.heard}, {"blocks", text::Json::array()}};
+    const text::Json disk = offline::DiskSummaryJson(inspection.summary());
+    for (const char* const field : {"promised", "accepted", "tip", "decided"}) {
+      event[field] = disk[field];
+    }
+    const Status read = inspection.ReadBlocks({}, {}, [&event](Slot slot, const BlockPtr& block) {
+      if (block != nullptr) {
+        event["blocks"].push_back({{"slot", slot}, {"hash", block->hash.Hex()}});
+      }
+    });
+    if (read.ok()) {
+      Append(node, std::move(event));
     }
   }
 }
 
 std::string TraceRecording::Html() const {
-  text::Json data{{"name", client_->cluster().name},
-                  {"ids", text::Json::array()},
-                  {"voters", client_->nodes().size()},
-                  {"blocks", text::Json::array()},
-                  {"events", events_}};
-  if (const Members* const table = client_->members()) {
-    data["voters"] = std::ranges::count(table->all, MemberRole::kVoter, &Member::role);
-  }
-  for (const config::NodeAddress& node : client_->nodes()) {
-    data["ids"].push_back(node.id);
-  }
-  for (const auto& [slot, block] : blocks_) {
-    data["blocks"].push_back(block);
+  text::Json data{{"name", cluster_.name}, {"ids", text::Json::array()}, {"events", events_}};
+  for (const auto& [node, lane] : lanes_) {
+    data["ids"].push_back(node);
   }
   // Without "<", no key or value can end the script element that holds the data.
   std::string escaped;

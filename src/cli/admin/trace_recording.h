@@ -1,30 +1,31 @@
 #pragma once
 // `cairn trace --html`: collects the events of all nodes in the form that the page replays
-// (node/door/http/page/recording.js), and puts them into one HTML file.
+// (node/door/http/page/recording.js), and puts them into one HTML file. The events are those that the live
+// page gets, so both show the same steps.
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
-#include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "base/text/json.h"
-#include "client/client.h"
 #include "client/trace_feed.h"
+#include "config/cluster.h"
 
 namespace cairn::cli {
 
 class TraceRecording {
  public:
-  /// Keeps the file near 1 MB, which a browser draws in seconds.
+  /// Keeps the file near 2 MB, which a browser draws in seconds.
   static constexpr std::size_t kMaxEvents = 10'000;
 
-  /// Asks `client` for the status and the blocks of these nodes, and shortens its timeout. The
-  /// client must outlive this object.
-  TraceRecording(client::Client* client, const std::vector<NodeId>& nodes);
+  /// `nodes` are the nodes that are watched from the start.
+  TraceRecording(config::Cluster cluster, const std::vector<NodeId>& nodes);
 
   void Add(const client::TraceFeed::News& report);
+  /// Records the disks of the nodes that are down, if this machine has their default data directories.
+  void ReadDirectories();
   [[nodiscard]] std::size_t size() const { return events_.size(); }
   /// Returns a page that needs no other file.
   [[nodiscard]] std::string Html() const;
@@ -32,27 +33,17 @@ class TraceRecording {
  private:
   struct Lane {
     std::uint64_t run = 0;  // identifies the node's process
-    Incarnation incarnation = 0;
-    /// The index of a start event, until a status shows whether the node has kept its disk.
-    std::optional<std::size_t> start = {};
+    Micros heard = 0;       // by the node's clock
+    bool is_up = false;
     bool has_crashed = false;
-    bool needs_status = true;
-    std::optional<text::Json> status = {};  // is added after the events that preceded it
-    std::set<NodeId> cuts = {};
   };
 
   void AddPart(NodeId node, const api::TracePart& part);
-  void AddEvent(NodeId node, const api::TraceEvent& event);
   void Append(NodeId node, text::Json event);
-  [[nodiscard]] std::optional<api::StatusReport> StatusOf(NodeId node);
-  /// Fetches the summaries of the decided blocks first..last, unless they are known.
-  void FetchBlocks(NodeId node, Slot first, Slot last);
 
-  client::Client* client_;
+  config::Cluster cluster_;
   std::map<NodeId, Lane> lanes_;
   text::Json events_ = text::Json::array();
-  std::map<Slot, text::Json> blocks_;
-  Micros latest_ = 0;
 };
 
 }  // namespace cairn::cli

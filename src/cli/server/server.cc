@@ -509,6 +509,7 @@ int RunServer(const ServerCommand& command) {
   node.value()->trace().ShowAtConsole(command.trace.empty() ? 0 : trace.value());
   Serve(node->get(), command.id, signals, &manager);
   if (const auto& why = node.value()->must_restart()) {
+    node.value()->EndTrace();
     RestartServer(*node.value(), *why);
   }
   manager.Stopping();

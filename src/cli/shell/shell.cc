@@ -217,6 +217,13 @@ bool Shell::Execute(const std::string& line, std::size_t number) {
   if (reply.exit_code != 0 || !reply.result.ok()) {
     exit_code_ = reply.exit_code != 0 ? reply.exit_code : ExitCode(reply.result.code);
   }
+  if (reply.result.code == Code::kUnknownOutcome ||
+      reply.exit_code == ExitCode(Code::kUnknownOutcome)) {
+    // The nodes learn that nobody awaits the reply, so their traces show no acknowledgement.
+    for (const config::NodeAddress& node : client_->nodes()) {
+      client_->link(node.id).Close();
+    }
+  }
   if (json_) {
     text::Json json = OperationJson(reply.asked, reply.result, true);
     json.update(reply.more);

@@ -29,6 +29,7 @@ struct ReturnAddress {
   std::size_t awaited = 0;  ///< Size that is reserved for the reply.
   /// The operation that the client has sent, if a failed condition means that its append is refused.
   std::optional<Op> unconditional_op = {};
+  bool is_traced = false;  ///< The trace has recorded the call, and awaits its reply.
 };
 
 struct InboundCall {

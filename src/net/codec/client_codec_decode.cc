@@ -347,6 +347,7 @@ api::TraceEvent Take(const wire::TraceEvent& from, FieldCheck& check) {
   check.Require(from.verb() <= static_cast<std::uint32_t>(api::TraceVerb::kLast) &&
                     from.refusal() <= static_cast<std::uint32_t>(api::Refusal::kLast),
                 "it tells of an event that this version does not know");
+  check.Require(from.detail().size() <= api::kMaxTraceDetailBytes, "an event is too large");
   api::TraceEvent event;
   if (!check.ok()) {
     return event;
@@ -364,18 +365,21 @@ api::TraceEvent Take(const wire::TraceEvent& from, FieldCheck& check) {
   event.by = from.by();
   event.refusal = static_cast<api::Refusal>(from.refusal());
   event.cut = from.cut();
+  event.detail = from.detail();
   return event;
 }
 
 api::TracePart Take(const wire::TracePart& from, FieldCheck& check) {
   check.Require(from.events_size() <= static_cast<int>(api::kMostTraceEvents),
                 "it tells of too many events at once");
+  check.Require(from.start().size() <= api::kMaxTraceDetailBytes, "an event is too large");
   api::TracePart part{.life = from.life(),
                       .last = CheckedSlot(from.last(), check),
                       .time = from.time(),
                       .gap = from.gap(),
                       .crash = from.crash(),
-                      .crash_time = from.crash_time()};
+                      .crash_time = from.crash_time(),
+                      .start = from.start()};
   for (int i = 0; check.ok() && i < from.events_size(); ++i) {
     part.events.push_back(Take(from.events(i), check));
   }

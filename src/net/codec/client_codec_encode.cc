@@ -339,6 +339,7 @@ void Put(const api::TracePart& from, wire::Reply& reply, BlockLoan& /*loan*/) {
   to->set_gap(from.gap);
   to->set_crash(from.crash);
   to->set_crash_time(from.crash_time);
+  to->set_start(from.start);
   for (const api::TraceEvent& event : from.events) {
     wire::TraceEvent* added = to->add_events();
     added->set_time(event.time);
@@ -355,6 +356,7 @@ void Put(const api::TracePart& from, wire::Reply& reply, BlockLoan& /*loan*/) {
     added->set_by(event.by);
     added->set_refusal(static_cast<std::uint32_t>(event.refusal));
     added->set_cut(event.cut);
+    added->set_detail(event.detail);
   }
 }
 

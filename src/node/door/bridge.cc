@@ -465,6 +465,9 @@ void Bridge::ServeDeferred(const std::function<std::size_t(InboundCall&)>& serve
 }
 
 void Bridge::Reply(const ReturnAddress& to, const api::ReplyBody& body) {
+  if (to.is_traced) {
+    observer()(to, body, !node_.open[to.connection].withdrawn);
+  }
   Return(to, api::ReplyBody(body));
 }
 

@@ -8,6 +8,7 @@
 // clients are not affected, and nothing is lost: the kernel makes the client wait.
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -54,6 +55,10 @@ struct NodeFacts {
 /// The clients that a door knows, by their keys.
 using Callers = std::map<keys::PublicKey, std::shared_ptr<const api::Caller>>;
 
+/// Sees the reply to a traced call. `is_awaited` is false if the client has gone or has withdrawn the call.
+using ReplyObserver =
+    std::function<void(const ReturnAddress& to, const api::ReplyBody& body, bool is_awaited)>;
+
 class Door : public net::Port, public engine::Clients {
  public:
   /// Returns the next call; nothing if there is none, or if too many were refused on the way. Each
@@ -71,6 +76,8 @@ class Door : public net::Port, public engine::Clients {
   virtual void SetFormed(const Hash& block_1) = 0;
   /// The node calls this when the facts have changed, before any reply that rests on the change.
   virtual void SetFacts(const NodeFacts& /*facts*/) {}
+  /// Requires: this is called before any address is marked as traced.
+  virtual void SetReplyObserver(const ReplyObserver& observer) { observer_ = observer; }
 
   /// Closes the connections of all clients, except those in `spared` at the native port. Clients may reconnect.
   virtual void CutClients(std::span<const std::uint64_t> /*spared*/) {}
@@ -84,6 +91,12 @@ class Door : public net::Port, public engine::Clients {
   [[nodiscard]] virtual std::uint64_t dropped() const = 0;
   /// Replies that were lost: the client is gone or does not read, or the reply is too large.
   [[nodiscard]] virtual std::uint64_t unsent() const = 0;
+
+ protected:
+  [[nodiscard]] const ReplyObserver& observer() const { return observer_; }
+
+ private:
+  ReplyObserver observer_;
 };
 
 }  // namespace cairn::door

@@ -95,6 +95,12 @@ void Doors::SetFacts(const NodeFacts& facts) {
   }
 }
 
+void Doors::SetReplyObserver(const ReplyObserver& observer) {
+  for (const auto& door : doors_) {
+    door->SetReplyObserver(observer);
+  }
+}
+
 void Doors::CutClients(std::span<const std::uint64_t> spared) {
   for (const auto& door : doors_) {
     door->CutClients(spared);

@@ -35,6 +35,7 @@ class Doors : public Door {
   void ListOutages(std::vector<std::string>* notes) const override;
   void SetFormed(const Hash& block_1) override;
   void SetFacts(const NodeFacts& facts) override;
+  void SetReplyObserver(const ReplyObserver& observer) override;
   void CutClients(std::span<const std::uint64_t> spared) override;
   void ListInterrupted(std::vector<ReturnAddress>* calls) override;
   void ReportIdleWatches(Revision revision,

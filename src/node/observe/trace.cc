@@ -7,6 +7,8 @@
 #include <variant>
 
 #include "base/system/clock.h"
+#include "node/observe/trace_details.h"
+#include "node/service/access.h"
 
 namespace cairn::node {
 namespace {
@@ -17,9 +19,12 @@ using api::TraceVerb;
 /// Events of one kind that are kept per second: more than anybody reads.
 constexpr std::uint64_t kKeptASecond = 1000;
 /// Events that are kept in total: all kinds for two seconds.
-constexpr std::size_t kMostKept = 8 * kKeptASecond;
+constexpr std::size_t kMostKept = 10 * kKeptASecond;
 /// A client that has not called for this long has gone.
 constexpr Micros kClientPatience = 3 * kSecond;
+/// Changes of the state that no hook reports, such as a silent link, appear after at most this time.
+constexpr Micros kStateInterval = 50'000;
+constexpr std::uint64_t kFirstEventNumber = 2;
 
 /// The verb of a message, by its place in replica::Message. The events within a node stand between
 /// the first messages and the later ones.
@@ -47,7 +52,7 @@ static_assert(Names<TraceVerb::kHeartbeat, paxos::Heartbeat>() &&
                   Names<TraceVerb::kProbeAck, paxos::ProbeAck>() &&
                   Names<TraceVerb::kKeptHead, replica::KeptHead>() &&
                   Names<TraceVerb::kTakeOver, paxos::TakeOver>() &&
-                  Names<TraceVerb::kLast, replica::Part>() &&
+                  Names<TraceVerb::kPart, replica::Part>() &&
                   Names<TraceVerb::kAskHead, replica::AskStatement>() &&
                   Names<TraceVerb::kCosigned, replica::StatementReply>(),
               "the messages of a trace are in the order of replica::Message");
@@ -104,9 +109,23 @@ std::size_t PlaceOf(std::uint32_t kind) { return static_cast<std::size_t>(std::c
 
 }  // namespace
 
-Trace::Trace(const replica::Replica* replica, std::function<bool(NodeId)> is_cut, Micros now)
-    : replica_(replica), is_cut_(std::move(is_cut)), life_(system::RandomBits() | 1), now_(now) {
-  Watch(api::kTraceAll, 0);
+Trace::Trace(const replica::Replica* replica, const DurableState* durable,
+             std::function<bool(NodeId)> is_cut, std::function<api::StatusReport()> report,
+             Micros now)
+    : replica_(replica),
+      durable_(durable),
+      is_cut_(std::move(is_cut)),
+      report_(std::move(report)),
+      life_(system::RandomBits() | 1),
+      now_(now),
+      applied_(durable->machine->applied()) {
+  Watch(api::kTraceAll | api::kTraceReplay, 0);
+}
+
+void Trace::NoteStart(Micros time, std::string facts) {
+  start_time_ = time;
+  start_ = std::move(facts);
+  NoteState(/*with_disk=*/true);
 }
 
 void Trace::Watch(std::uint32_t kinds, std::uint32_t console_kinds) {
@@ -134,12 +153,73 @@ void Trace::ShowAtConsole(std::uint32_t kinds) {
   console_last_ = last_;
 }
 
+void Trace::NoteCall(engine::InboundCall* call) {
+  const auto* const write = std::get_if<api::Write>(&call->body);
+  if (write == nullptr || !Admits(TraceVerb::kRequest)) {
+    return;
+  }
+  const Request& request = write->request;
+  engine::ReturnAddress& from = call->address;
+  from.is_traced = true;
+  std::string& id = open_[{from.port, from.connection, from.call_id}];
+  id = RequestId(SessionOf(call->author(), request.client), request.sequence);
+  Keep({.verb = TraceVerb::kRequest, .detail = RequestDetail(id, request)});
+}
+
+void Trace::NoteReply(const engine::ReturnAddress& to, const api::ReplyBody& body,
+                      bool is_awaited) {
+  const auto id = open_.extract({to.port, to.connection, to.call_id});
+  const auto* const answer = std::get_if<api::Answer>(&body);
+  if (!id.empty() && answer != nullptr && Admits(TraceVerb::kReply)) {
+    Keep({.verb = TraceVerb::kReply, .detail = ReplyDetail(id.mapped(), *answer, is_awaited)});
+  }
+}
+
+void Trace::NoteState(bool with_disk) {
+  if (!IsReplayed() || replica_->exit_reason() || !crash_.empty()) {
+    return;
+  }
+  state_due_ = now_ + kStateInterval;
+  text::Json state = StateDetail(report_());
+  const std::string before = std::exchange(state_, text::Dump(state));
+  if ((with_disk || state_ != before) && Admits(TraceVerb::kState)) {
+    if (with_disk) {
+      state.update(DiskDetail(durable_->ledger->head(), replica_->acceptor().log()));
+    }
+    Keep({.verb = TraceVerb::kState, .detail = text::Dump(state)});
+  }
+}
+
+void Trace::NoteRole() {
+  const std::tuple role(replica_->acceptor().promised(), replica_->leading(),
+                        replica_->members().changed);
+  if (std::exchange(role_, role) != role) {
+    NoteState(/*with_disk=*/false);
+  }
+}
+
+void Trace::NoteApplied() {
+  const kv::StateMachine& machine = *durable_->machine;
+  if (machine.paused() || machine.applied() == applied_) {
+    return;
+  }
+  const Slot first = std::exchange(applied_, machine.applied()) + 1;
+  for (const BlockPtr& block : NewestBlocks(replica_->acceptor().log(), first, applied_)) {
+    // An unconditional put always changes its key, and the check reads the state.
+    if (std::ranges::count(block->requests, Op::kPut, &Request::op) == 0 &&
+        ChangedNoKey(*block, machine) && Admits(TraceVerb::kUnchanged)) {
+      Keep({.verb = TraceVerb::kUnchanged, .detail = BlocksDetail({&block, 1})});
+    }
+  }
+}
+
 void Trace::NoteTaken(const replica::Inbound& message) {
   TraceEvent event = EventOf(message.message);
   event.from = message.from;
   event.refusal = replica_->refusal();
   Add(event);
   NoteDecided(message.from);
+  NoteRole();
 }
 
 void Trace::NoteSent(std::span<const replica::Outbound> messages) {
@@ -160,7 +240,11 @@ void Trace::NoteSynced(const replica::LedgerWrite& write, Micros took) {
   event.first = write.head.decided;
   event.slot = write.head.tip;
   event.count = took;
-  Add(event);
+  NoteRole();
+  if (Admits(event.verb)) {
+    event.detail = IsReplayed() ? SyncDetail(write) : "";
+    Keep(std::move(event));
+  }
 }
 
 void Trace::NoteDecided(NodeId from) {
@@ -179,11 +263,23 @@ void Trace::NoteDecided(NodeId from) {
     event.from = from;
   }
   decided_ = decided;
-  Add(event);
+  if (Admits(event.verb)) {
+    if (IsReplayed()) {
+      event.detail = BlocksDetail(NewestBlocks(replica_->acceptor().log(), event.first, decided));
+    }
+    Keep(std::move(event));
+  }
 }
 
 void Trace::LookRound() {
   NoteDecided(0);
+  if (IsReplayed()) {
+    NoteRole();
+    NoteApplied();
+  }
+  if (now_ >= state_due_) {
+    NoteState(/*with_disk=*/false);
+  }
   if (now_ - counted_since_ >= kSecond) {
     CountAnew();
   }
@@ -194,30 +290,43 @@ void Trace::LookRound() {
 }
 
 void Trace::CountAnew() {
+  constexpr std::array kMore = {TraceVerb::kMorePeers, TraceVerb::kMoreBlocks, TraceVerb::kMoreDisk,
+                                TraceVerb::kMoreHeartbeats, TraceVerb::kGap};
   counted_since_ = now_;
+  bool has_gap = false;
   for (std::size_t kind = 0; kind < counts_.size(); ++kind) {
     const Count before = std::exchange(counts_.at(kind), {});
     if (before.more > 0) {
-      TraceEvent event;
-      event.verb = static_cast<TraceVerb>(static_cast<std::size_t>(TraceVerb::kMorePeers) + kind);
-      event.count = before.more;
-      Keep(event);
+      Keep({.verb = kMore.at(kind), .count = before.more});
+      has_gap = true;
     }
+  }
+  if (has_gap) {
+    NoteState(/*with_disk=*/true);
   }
 }
 
-void Trace::Add(TraceEvent event) {
-  const std::uint32_t kind = api::RowOf(event.verb).kind;
+bool Trace::Admits(TraceVerb verb) {
+  const std::uint32_t kind = api::RowOf(verb).kind;
   if ((kind & kinds_) == 0) {
-    return;
+    return false;
   }
   Count& count = counts_.at(PlaceOf(kind));
-  if (count.kept == kKeptASecond) {
-    ++count.more;
-    return;
+  if (count.kept < kKeptASecond) {
+    ++count.kept;
+    return true;
   }
-  ++count.kept;
-  Keep(event);
+  // The count follows at the end of the second, but a replay must know where the loss begins.
+  if (++count.more == 1 && IsReplayed()) {
+    Keep({.verb = TraceVerb::kGap});
+  }
+  return false;
+}
+
+void Trace::Add(TraceEvent event) {
+  if (Admits(event.verb)) {
+    Keep(std::move(event));
+  }
 }
 
 void Trace::Keep(TraceEvent event) {
@@ -228,7 +337,7 @@ void Trace::Keep(TraceEvent event) {
   if (events_.size() == kMostKept) {
     events_.pop_front();
   }
-  events_.push_back(event);
+  events_.push_back(std::move(event));
   ++last_;
 }
 
@@ -247,31 +356,55 @@ std::vector<TraceEvent> Trace::TakeForConsole() {
   return taken;
 }
 
-api::TracePart Trace::Tell(const api::TraceCall& call) {
-  Watch(call.kinds | (now_ < clients_until_ ? client_kinds_ : 0), console_kinds_);
-  polled_until_ = now_ + kSecond;
-  api::TracePart part;
-  part.life = life_;
-  part.time = system::WallNow();
+void Trace::Locate(const api::TraceCall& call, api::TracePart* part) const {
   if (call.life == life_) {
-    part.gap = call.after + 1 < first();
-    part.last = std::clamp(call.after, first() - 1, last_);
-  } else {
-    const Micros since = part.time - std::min(part.time, call.within);
-    const auto begin = std::ranges::lower_bound(events_, since, {}, &TraceEvent::time);
-    part.last = first() - 1 + static_cast<std::uint64_t>(begin - events_.begin());
+    part->gap = call.after + 1 < first();
+    part->last = std::clamp(call.after, first() - 1, last_);
+    return;
   }
+  const Micros since = part->time - std::min(part->time, call.within);
+  const auto begin = std::ranges::lower_bound(events_, since, {}, &TraceEvent::time);
+  part->last = first() - 1 + static_cast<std::uint64_t>(begin - events_.begin());
+  if ((call.kinds & api::kTraceReplay) != 0 && since <= start_time_) {
+    part->start = start_;
+    part->gap = first() > kFirstEventNumber;
+  }
+}
+
+api::TracePart Trace::Tell(const api::TraceCall& call, const engine::ReturnAddress& from) {
+  const bool replays = (call.kinds & api::kTraceReplay) != 0;
+  const bool resumes = replays && !IsReplayed();
+  Watch(call.kinds | (now_ < clients_until_ ? client_kinds_ : 0), console_kinds_);
+  api::TracePart part{.life = life_, .time = system::WallNow()};
+  Locate(call, &part);
+  if (resumes) {
+    Keep({.verb = TraceVerb::kGap});
+  }
+  if (resumes || (replays && (part.gap || call.life != life_ || call.wants_state))) {
+    NoteState(/*with_disk=*/true);
+  }
+  part.last = std::max(part.last, first() - 1);
   while (part.last < last_ && part.events.size() < api::kMostTraceEvents) {
     const TraceEvent& event = events_[++part.last - first()];
     if ((api::RowOf(event.verb).kind & call.kinds) != 0) {
       part.events.push_back(event);
+      part.events.back().detail.resize(replays ? event.detail.size() : 0);
     }
   }
   if (part.last == last_) {
     part.crash = crash_;
     part.crash_time = crash_time_;
   }
+  // The native port is the first. Any other port polls once for all its viewers.
+  const std::uint64_t watcher = from.port == 0 ? from.connection : ~std::uint64_t{from.port};
+  polled_until_[watcher] = part.crash.empty() ? now_ + kSecond : 0;
+  std::erase_if(polled_until_, [this](const auto& each) { return each.second <= now_; });
   return part;
+}
+
+bool Trace::IsPolled() const {
+  return std::ranges::any_of(polled_until_,
+                             [this](const auto& each) { return now_ < each.second; });
 }
 
 void Trace::NoteCrash(std::string when) {

@@ -40,6 +40,8 @@ Status Access::Admit(engine::InboundCall* call) {
     commands_.Warn(who() + " reloads the keys and clients");
   } else if (std::holds_alternative<api::ManageCall>(call->body)) {
     commands_.Warn(who() + " manages the cluster");
+  } else if (auto* trace = std::get_if<api::TraceCall>(&call->body)) {
+    trace->kinds &= caller.is_limited() ? ~api::kTraceReplay : ~0U;  // It has all clients' writes.
   } else if (auto* receipt = std::get_if<api::ReceiptCall>(&call->body)) {
     receipt->client = SessionOf(caller.author, receipt->client);
   } else if (write != nullptr) {

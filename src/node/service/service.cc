@@ -6,36 +6,15 @@
 #include <array>
 #include <utility>
 
-#include "api/operation.h"
 #include "api/readiness.h"
 #include "base/common/check.h"
 #include "base/common/limits.h"
 #include "base/system/clock.h"
 #include "core/chain/block_format.h"
+#include "node/observe/trace_details.h"
 
 namespace cairn::node {
 namespace {
-
-/// Returns true if the block is applied, has only puts, deletes and transactions, and changed no key.
-bool ChangedNoKey(const Block& block, const kv::StateMachine& machine) {
-  const auto writes_keys = [](const Request& request) {
-    const api::OperationRow* const row = api::FindOperation(request.op);
-    return row != nullptr && (row->has_key || api::IsTransaction(request.op));
-  };
-  if (machine.paused() || block.slot() > machine.applied() || block.requests.empty() ||
-      !std::ranges::all_of(block.requests, writes_keys)) {
-    return false;
-  }
-  // A block's effects begin with the revision before the block. Pruning deletes them.
-  const auto revision_before = [&machine](Slot slot) -> std::optional<Revision> {
-    const auto effects = machine.store().table().Get(kv::Effects::RowKey(slot));
-    return effects ? std::optional(Reader(*effects).Varint()) : std::nullopt;
-  };
-  const std::optional<Revision> before = revision_before(block.slot());
-  return before &&
-         before == (block.slot() == machine.applied() ? machine.revision()
-                                                      : revision_before(block.slot() + 1));
-}
 
 bool ReadsOrWritesKeys(const api::CallBody& call) {
   return std::holds_alternative<api::Write>(call) || std::holds_alternative<api::Read>(call) ||
@@ -56,10 +35,11 @@ void MaskFor(const api::Caller& caller, api::ReplyBody* reply) {
 }  // namespace
 
 Service::Service(door::Door* door, replica::Replica* replica, const DurableState* durable,
-                 std::string cluster_name, Hooks hooks)
+                 Trace* trace, std::string cluster_name, Hooks hooks)
     : door_(door),
       replica_(replica),
       durable_(durable),
+      trace_(trace),
       cluster_name_(std::move(cluster_name)),
       hooks_(std::move(hooks)),
       facts_(replica, durable),
@@ -79,7 +59,9 @@ Service::Service(door::Door* door, replica::Replica* replica, const DurableState
                     hooks_.answered(request.kind, answer->code, clock_.Now() - request.since);
                   }}),
       proofs_(door, replica, durable, &calls_.reads()),
-      backups_(replica, durable) {}
+      backups_(replica, durable) {
+  door_->SetReplyObserver(std::bind_front(&Trace::NoteReply, trace_));
+}
 
 void Service::TakeCallsWhilePaused(int most) {
   for (int i = 0; i < most; ++i) {
@@ -87,8 +69,10 @@ void Service::TakeCallsWhilePaused(int most) {
     if (!call) {
       return;
     }
+    trace_->Received(&*call);
     const bool of_the_node = std::holds_alternative<api::Hello>(call->body) ||
                              std::holds_alternative<api::StatusCall>(call->body) ||
+                             std::holds_alternative<api::TraceCall>(call->body) ||
                              std::holds_alternative<api::FaultCall>(call->body);
     if (of_the_node) {
       Handle(*std::move(call));
@@ -98,19 +82,20 @@ void Service::TakeCallsWhilePaused(int most) {
   }
 }
 
-void Service::DeliverLastTrace() {
-  constexpr Micros kOnePoll = 150'000;  // The page and `cairn trace` poll more often.
-  constexpr Micros kTimeToSend = 50'000;
-  const Micros began = system::MonotonicNow();
-  Micros until = began + kSecond;
+void Service::DeliverLastTrace(const char* when) {
+  constexpr Micros kTimeToSend = 100'000;
+  if (!trace_->IsPolled()) {
+    return;
+  }
+  trace_->NoteCrash(when);
+  Micros until = system::MonotonicNow() + kSecond;
   const auto is_over = [&] { return system::MonotonicNow() >= until; };
   const auto serve = [&](engine::InboundCall& call) {
     const auto* const trace = std::get_if<api::TraceCall>(&call.body);
     if (trace != nullptr && access_.Admit(&call).ok()) {
-      const api::TracePart part = hooks_.trace(*trace);
-      door_->Reply(call.address, part);
-      if (!part.crash.empty()) {
-        until = std::min(until, std::max(began + kOnePoll, system::MonotonicNow()) + kTimeToSend);
+      door_->Reply(call.address, trace_->Tell(*trace, call.address));
+      if (!trace_->IsPolled()) {
+        until = std::min(until, system::MonotonicNow() + kTimeToSend);
       }
     }
     return engine::kSmallReply;
@@ -133,6 +118,7 @@ void Service::TakeCalls(int most, const std::function<bool()>& time_is_up) {
     if (!call) {
       return;
     }
+    trace_->Received(&*call);
     Handle(*std::move(call));
   }
 }
@@ -198,6 +184,9 @@ std::size_t Service::ServeOwed(engine::InboundCall& call) {
           return proofs_.BeginReceipt(call, system::MonotonicNow());
         } else if constexpr (std::is_same_v<Body, api::BackupCall>) {
           return ServeBackup(call);
+        } else if constexpr (std::is_same_v<Body, api::TraceCall>) {
+          door_->Reply(call.address, trace_->Tell(body, call.address));
+          return kMaxCatchUpBytes;
         } else if constexpr (!requires { this->Serve(body); }) {
           CAIRN_CHECK(false, "the engine serves all other calls");
           return 0;
@@ -282,7 +271,5 @@ api::ReplyBody Service::Serve(const api::ReloadCall& /*call*/) const {
   const Result<api::FaultDone> done = hooks_.reload();
   return done.ok() ? api::ReplyBody(done.value()) : api::AnswerOf(done.status());
 }
-
-api::ReplyBody Service::Serve(const api::TraceCall& call) const { return hooks_.trace(call); }
 
 }  // namespace cairn::node

@@ -14,6 +14,7 @@
 #include "node/durable_state.h"
 #include "node/environment.h"
 #include "node/observe/metrics.h"
+#include "node/observe/trace.h"
 #include "node/service/access.h"
 #include "node/service/backups.h"
 #include "node/service/door_facts.h"
@@ -28,23 +29,22 @@ class Service {
     std::function<api::StatusReport()> report;
     /// Returns a sentence that says what was done.
     std::function<Result<std::string>(const api::FaultCall&)> fault;
-    std::function<api::TracePart(const api::TraceCall&)> trace;
     std::function<Result<api::FaultDone>()> reload;
     /// The replica has answered a request after this time.
     std::function<void(Asked, Code, Micros)> answered = [](Asked, Code, Micros) {};
   };
   /// Owns none of the pointers; what they point to must outlive this object.
-  Service(door::Door* door, replica::Replica* replica, const DurableState* durable,
+  Service(door::Door* door, replica::Replica* replica, const DurableState* durable, Trace* trace,
           std::string cluster_name, Hooks hooks);
 
   /// Takes waiting calls, `most` at most, until the time is up.
   void TakeCalls(int most, const std::function<bool()>& time_is_up);
-  /// Handles only calls about the node itself: Hello, status and faults. Keeps all others until the
+  /// Handles only calls about the node itself: Hello, status, faults and trace. Keeps all others until the
   /// next TakeCalls.
   void TakeCallsWhilePaused(int most);
-  /// Answers calls for the trace and drops all others, until the watchers have had time to fetch the last
-  /// events. It takes at most a second. Requires: the process is killed next.
-  void DeliverLastTrace();
+  /// Answers calls for the trace and drops all others, until each watcher has fetched the last events. It
+  /// takes at most a second. `when` is as in api::TracePart::crash. Requires: the process ends next.
+  void DeliverLastTrace(const char* when);
   /// At the end of a turn: answers calls from durable data, as far as time and room for replies
   /// allow, and sends all replies.
   void AnswerQuestions();
@@ -75,7 +75,6 @@ class Service {
   [[nodiscard]] api::ReplyBody Serve(const api::StatusCall& call) const;
   [[nodiscard]] api::ReplyBody Serve(const api::ChainCall& call) const;
   [[nodiscard]] api::ReplyBody Serve(const api::FaultCall& call) const;
-  [[nodiscard]] api::ReplyBody Serve(const api::TraceCall& call) const;
   [[nodiscard]] api::ReplyBody Serve(const api::ReloadCall& call) const;
   [[nodiscard]] const storage::Identity& identity() const { return durable_->directory.identity(); }
   [[nodiscard]] const kv::StateMachine& machine() const { return *durable_->machine; }
@@ -84,6 +83,7 @@ class Service {
   door::Door* door_;
   replica::Replica* replica_;
   const DurableState* durable_;
+  Trace* trace_;
   std::string cluster_name_;
   Hooks hooks_;
   /// Calls kept while paused. The door limits how many a client may have open.

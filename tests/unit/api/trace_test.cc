@@ -12,7 +12,7 @@ TEST(TraceTest, EveryVerbHasItsRow) {
   for (int verb = 0; verb <= static_cast<int>(TraceVerb::kLast); ++verb) {
     const TraceRow& row = RowOf(static_cast<TraceVerb>(verb));
     EXPECT_FALSE(row.name.empty());
-    EXPECT_NE(NameOfTraceKind(row.kind), "all") << row.name;
+    EXPECT_EQ(NameOfTraceKind(row.kind) == "all", row.kind == kTraceReplay) << row.name;
   }
 }
 

@@ -178,7 +178,8 @@ class RandomMessages {
             Wide(),
             static_cast<std::uint32_t>(Number(1, 511)) << 1,
             api::Refusal::kBehind,
-            true};
+            true,
+            Bytes(30)};
   }
 
   /// One call of every type from a client.
@@ -277,7 +278,7 @@ class RandomMessages {
         api::BackupPart{Bytes(300), 7, AnyHash(), Wide()},
         api::TracePart{Wide(), AnySlot(), Wide(), true,
                        std::vector<api::TraceEvent>(api::kMostTraceEvents, AnyEvent()), Bytes(12),
-                       Wide()},
+                       Wide(), Bytes(30)},
         api::RangePart{{{Bytes(10), Bytes(50), AnySlot(), Wide(), Wide(), Wide(), Wide(), Wide()},
                         {Bytes(1), "", AnySlot()}},
                        Wide(),
@@ -505,12 +506,12 @@ inline auto Fields(const api::ProofFile& m) { return std::tie(m.text); }
 inline auto Fields(const api::FaultDone& m) { return std::tie(m.words, m.access); }
 inline auto Fields(const api::TraceEvent& m) {
   return std::tie(m.time, m.verb, m.to, m.from, m.ballot, m.accepted, m.first, m.slot, m.count,
-                  m.by, m.refusal, m.cut);
+                  m.by, m.refusal, m.cut, m.detail);
 }
 inline auto Fields(const api::TracePart& m) {
   // All its events are equal.
   return std::make_tuple(m.life, m.last, m.time, m.gap, m.events.size(), Fields(m.events.at(0)),
-                         m.crash, m.crash_time);
+                         m.crash, m.crash_time, m.start);
 }
 
 /// Whether both have the same type and the same fields.

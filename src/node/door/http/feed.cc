@@ -30,7 +30,11 @@ Feed::Feed(const HttpFacts* facts, Runner* runner)
              {"trace", Json::array()},
              {"log", Json::array()},
              {"undecided", Json::array()}},
-      trace_(runner, [this] { Send(); }),
+      trace_(runner,
+             [this] {
+               Send();
+               SendAway();  // A browser discards the unread events of a stream that breaks.
+             }),
       task_(runner, ThisProgram()) {}
 
 bool Feed::Add(const ExchangePtr& viewer) {
@@ -46,6 +50,7 @@ bool Feed::Add(const ExchangePtr& viewer) {
   viewers_.push_back(viewer);
   last_event_.clear();  // a new viewer knows nothing yet
   has_new_viewer_ = true;
+  trace_.RequestState();
   if (!std::exchange(runs_, true)) {
     trace_.Follow(true);
     Ask(api::StatusCall{}, &Feed::TakeStatus);
@@ -69,9 +74,7 @@ void Feed::TakeStatus() {
   event_["node"] = json::LiveNodeJson(facts_->self, report);
   event_["node"]["start"] = StartJson(facts_->start);
   // A node that is paused answers only questions about itself.
-  const bool is_paused = report != nullptr && report->replica.role == "paused";
-  trace_.Follow(!is_paused);
-  if (report == nullptr || is_paused) {
+  if (report == nullptr || report->replica.role == "paused") {
     return Tell();
   }
   const Slot tip = report->replica.tip;

@@ -9,7 +9,9 @@ namespace {
 
 constexpr Micros kTracePollInterval = 100'000;
 constexpr Micros kWholeTrace = ~Micros{0};
-constexpr std::size_t kTraceTailEvents = 100;
+constexpr std::size_t kEarlierEvents = 100;
+/// About 40 KB of JSON, so that one event of the feed does not disconnect a viewer.
+constexpr std::size_t kTraceTailEvents = 250;
 
 }  // namespace
 
@@ -37,6 +39,10 @@ text::Json TraceEventJson(const api::TraceEvent& event) {
       json["by"].push_back(node);
     }
   }
+  if (const text::Json detail = text::Json::parse(event.detail, nullptr, false);
+      detail.is_object()) {
+    json.update(detail);
+  }
   json["text"] = api::Describe(event);
   return json;
 }
@@ -58,7 +64,7 @@ void TraceTail::Follow(bool follows) {
 
 text::Json TraceTail::TakeNew() {
   earlier_.insert(earlier_.end(), new_.begin(), new_.end());
-  while (earlier_.size() > kTraceTailEvents) {
+  while (earlier_.size() > kEarlierEvents) {
     earlier_.pop_front();
   }
   return std::exchange(new_, {});
@@ -66,17 +72,20 @@ text::Json TraceTail::TakeNew() {
 
 void TraceTail::Poll() {
   // A call without a position skips to the present, so the feed of a busy node does not fall behind.
-  const bool skips = new_.size() >= kTraceTailEvents;
-  life_ = skips ? 0 : life_;
-  call_.emplace(api::TraceCall{.life = life_, .after = last_, .within = skips ? 0 : kWholeTrace},
+  const bool skips = life_ != 0 && new_.size() >= kTraceTailEvents;
+  call_.emplace(api::TraceCall{.kinds = api::kTraceAll | api::kTraceReplay,
+                               .life = skips ? 0 : life_,
+                               .after = last_,
+                               .within = skips ? 0 : kWholeTrace,
+                               .wants_state = std::exchange(wants_state_, false)},
                 ops::Terms{.patience = 2 * kSecond});
-  task_.Run(&*call_, [this](Task::Event /*event*/) { TakePart(); });
+  task_.Run(&*call_, [this, skips](Task::Event /*event*/) { TakePart(skips); });
 }
 
-void TraceTail::TakePart() {
+void TraceTail::TakePart(bool has_skipped) {
   const auto* const part = std::get_if<api::TracePart>(&call_->reply());
   if (part != nullptr) {
-    if (life_ == 0 ? part->last > last_ + part->events.size() : part->gap) {
+    if (has_skipped || part->gap) {
       Add({{"verb", "gap"},
            {"time", part->events.empty() ? part->time : part->events.front().time},
            {"text", "events may be missing"}});
@@ -95,7 +104,7 @@ void TraceTail::TakePart() {
     }
   }
   const bool has_more = part != nullptr && part->events.size() == api::kMostTraceEvents &&
-                        new_.size() < 2 * kTraceTailEvents;
+                        new_.size() < kTraceTailEvents;
   timer_ = loop_->After(has_more ? 0 : kTracePollInterval, [this] { Poll(); });
 }
 

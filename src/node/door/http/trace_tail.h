@@ -25,6 +25,8 @@ class TraceTail {
 
   /// Starts or stops the polling.
   void Follow(bool follows);
+  /// Asks for an event with the node's whole state, from which a new viewer can replay the later events.
+  void RequestState() { wants_state_ = true; }
   /// Returns the events since the last call. A "gap" event replaces those beyond a limit.
   [[nodiscard]] text::Json TakeNew();
   /// Returns the last events that TakeNew has returned.
@@ -32,7 +34,7 @@ class TraceTail {
 
  private:
   void Poll();
-  void TakePart();
+  void TakePart(bool has_skipped);
   void Add(text::Json event);
 
   net::http::Loop* const loop_;
@@ -41,7 +43,8 @@ class TraceTail {
   std::deque<text::Json> new_;
   std::uint64_t added_ = 0;
   std::uint64_t life_ = 0;
-  std::uint64_t last_ = 1;  // A node's first event has the number 2.
+  std::uint64_t last_ = 0;
+  bool wants_state_ = false;
   bool follows_ = false;
   std::optional<ops::Call> call_;
   Task task_;

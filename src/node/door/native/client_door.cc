@@ -248,6 +248,9 @@ void ClientDoor::Refuse(std::uint64_t call_id, const Status& why, NodeId leader)
 }
 
 void ClientDoor::Reply(const ReturnAddress& to, const api::ReplyBody& body) {
+  if (to.is_traced) {
+    observer()(to, body, port_->Has(to.connection));
+  }
   if (port_->unsent(to.connection) >= kMostLeft || port_->unsent() >= kMostUnsent + kMostLeft) {
     ++lost_;  // the client will ask again if it still exists
   } else {

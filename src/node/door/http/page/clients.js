@@ -1,54 +1,32 @@
-// Adds the client's lane to the events of replay.js. Pure.
-//
-// Nodes do not trace their clients, so the lane follows from the blocks: a request precedes each block with a
-// client's write, and the leader that has created the block acknowledges it once it is decided.
-
-import { slotOf } from './origins.js';
+// Adds the client's lane to the events of replay.js. Pure. The lane follows from the recorded requests and replies alone.
 
 export const CLIENT = -1;
-const CLIENT_OPS = ['put', 'del', 'txn', 'lease', 'revoke', 'compact'];
-/** A forwarded write that is not in a block after this time was a repetition. */
-const FORWARD_US = 100000;
 
-/** Returns the events with those of the client between them. */
-export function withClient(events, origins) {
-  const [before, after, lanes] = [new Map(), new Map(), new Map(events.map(({ node }) => [node, { open: [] }]))];
-  const insert = (where, event, added) => where.set(event, [...where.get(event) ?? [], ...added.map((each) => Object.assign(each, { time: event.time }))]);
-  for (const event of events) {
-    const { node, verb } = event;
-    const lane = lanes.get(node);
-    lane.forward = event.message === 'ForwardWrite' ? event : lane.forward;
-    for (const origin of event.creates ?? []) {
-      const block = origins.blockOf(origin);
-      if (!block?.requests || block.requests.some(({ op }) => CLIENT_OPS.includes(op))) {
-        const entry = (event.time - lane.forward?.time < FORWARD_US && lane.forward.sent) || event;
-        insert(before, entry, exchange({ node: CLIENT, verb: 'Request', to: entry.node, block }));
-        lane.open.push({ slot: slotOf(origin), ballot: event.ballot, block, leader: node, via: entry.node });
-        lane.forward = null;
+/** Returns the events with those of the client between them. Each step of a write has its `id`, and its summary as `write`. */
+export function withClient(events, facts) {
+  const [open, sent, answered] = [new Map(events.map(({ node }) => [node, []])), new Set(), new Set()];
+  const about = (id) => ({ id, write: facts.requests.has(id) ? { requests: [facts.requests.get(id)] } : null });
+  return events.flatMap((event) => {
+    const { node, verb, id, time } = event;
+    const waiting = open.get(node);
+    if (verb === 'request') {
+      const request = { ...about(id), node: CLIENT, verb: 'Request', to: node, time, isRetry: sent.has(id), arrival: event };
+      sent.add(id);
+      waiting.push(id);
+      return [request, Object.assign(event, { verb: 'received', sent: request })];
+    }
+    if (verb === 'reply') {
+      waiting.splice(waiting.indexOf(id), Number(waiting.includes(id)));
+      Object.assign(event, about(id), { verb: 'Reply', unchanged: facts.unchanged.has(id) });
+      if (!event.awaited) {
+        return [event];
       }
+      answered.add(['unavailable', 'unknown_outcome'].includes(event.outcome) ? null : id);
+      return [event, Object.assign(event, { to: CLIENT, arrival: { node: CLIENT, verb: 'received', time, sent: event } }).arrival];
     }
-    const close = (test) => {
-      const closed = lane.open.filter(test);
-      lane.open = lane.open.filter((write) => !test(write));
-      return closed;
-    };
-    if (event.by) {
-      close(({ slot, ballot }) => ballot === event.ballot && slot <= event.slot)
-        .forEach((write) => insert(after, event, exchange({ ...write, node, verb: 'Ack', to: CLIENT })));
-    } else if (verb === 'crash' || verb === 'synced') {
-      close(({ ballot }) => verb === 'crash' || ballot !== event.ballot)
-        .forEach((write) => insert(after, event, [{ ...write, node: CLIENT, verb: 'NoAck', cause: event }]));
-    } else if (['gap', 'silent', 'start'].includes(verb)) {
-      lane.open = [];  // The missing events may include the decision.
-    }
-  }
-  // The added events change no node's state.
-  const states = new Map();
-  return events.flatMap((event) => [...before.get(event) ?? [], event, ...after.get(event) ?? []])
-    .map((event) => Object.assign(event, { state: states.set(event.node, event.state ?? states.get(event.node)).get(event.node) }));
-}
-
-function exchange(sent) {
-  sent.arrival = { node: sent.to, verb: 'received', message: sent.verb, from: sent.node, sent };
-  return [sent, sent.arrival];
+    // If events are missing, a reply may be among them.
+    const closed = ['crash', 'gap', 'omitted', 'silent', 'start'].includes(verb) ? new Set(waiting.splice(0)) : [];
+    return [event, ...[...closed].filter((each) => verb === 'crash' && !answered.has(each))
+      .map((each) => ({ ...about(each), node: CLIENT, verb: 'NoAck', time, cause: event }))];
+  });
 }

@@ -111,7 +111,9 @@ export class Cluster extends EventTarget {
     node.directory = heard === node.heard ? directory : null;
     if (node.directory?.blocks) {
       node.directory.blocks = node.directory.blocks.map(summaryOf);
-      this.recording.takeUndecided(node.directory.accepted, node.directory.blocks.filter(({ decided, hash }) => hash && !decided));
+      if (node.directory.ok) {
+        this.recording.takeDirectory(node.id, node.directory);
+      }
     }
     // Each read starts a process, so a slow read is repeated rarely.
     node.nextRead = heard === node.heard ? Date.now() + Math.max(node.directory ? DIRECTORY_MS : 0, 20 * (Date.now() - began)) : 0;
@@ -164,13 +166,11 @@ export class Cluster extends EventTarget {
       for await (const event of eventsOf(reply)) {
         node.streamed = Date.now();
         this.hear(node, event);
-        if (event.node.reachable) {
-          this.recording.takeStatus(node.id, event.node);
-        }
       }
     } catch {
       // The next poll shows whether the node is down.
     }
+    this.recording.noteAlive(node.id);
     if (node.refuses && node.up) {
       this.recording.add(node.id, { verb: 'gap', time: this.recording.latest });
     }
@@ -192,9 +192,6 @@ export class Cluster extends EventTarget {
       return;
     }
     node.undecided = event.undecided ?? (node.now?.tip_hash === event.node.tip_hash ? node.undecided : []);
-    if (node.undecided?.length > 0 && node.undecided.at(-1).hash === event.node.tip_hash) {
-      this.recording.takeUndecided(event.node.accepted, node.undecided);
-    }
     Object.assign(node, { now: event.node, directory: null, nextRead: 0 });
     node.heard = Date.now();
     node.up = true;
@@ -253,7 +250,6 @@ export class Cluster extends EventTarget {
   get ids() { return this.all.map(({ id }) => id); }
   get members() { return this.all.filter((node) => node.role); }
   get voters() { return this.all.filter((node) => node.role === 'voter'); }
-  get voterCount() { return this.voters.length; }
   get up() { return this.all.filter((node) => node.up); }
   get quorum() { return Math.floor(this.voters.length / 2) + 1; }
   /** The leader with a majority, if there is one. */

@@ -42,9 +42,10 @@ export class Disks {
 
 function drawCell({ slot, state, block, variant }) {
   const label = block?.requests && labelOf(block);
-  const title = [`Slot ${count(slot)}: ${state}`, label, block && `hash ${block.hash.slice(0, 12)}`, variant && 'competes with another block'].filter(Boolean).join(', ');
+  const isVoid = state === 'decided' && block?.unchanged;
+  const title = [`Slot ${count(slot)}: ${state}`, label, isVoid && 'changed nothing', block && `hash ${block.hash.slice(0, 12)}`, variant && 'competes with another block'].filter(Boolean).join(', ');
   // Keys often share a prefix, which would fill the cell.
   const short = block?.requests?.[0]?.value ? label.replace(/^[^=]*\/(?=[^=])/, '…/') : label;
-  const content = block ? ($('hashes').checked || !label ? block.hash.slice(0, 6) : short) : { unknown: '?', empty: '·', pruned: '–' }[state] ?? 'block';
+  const content = block ? ($('hashes').checked || !label ? block.hash.slice(0, 6) : isVoid ? 'no change' : short) : { unknown: '?', empty: '·', pruned: '–' }[state] ?? 'block';
   return h('td', {}, h('span', { class: `cell ${state}${variant ? ' rival' : ''}`, 'data-slot': slot, role: 'img', title }, variant ? '≠ ' : '', content));
 }

@@ -64,7 +64,7 @@ export const nodes = (ids) => `node${ids.length === 1 ? '' : 's'} ${listed(ids)}
 /** "slot 4", "slots 4 to 6" */
 export const slots = (first, last) => (first === last ? `slot ${count(last)}` : `slots ${count(first)} to ${count(last)}`);
 /** Escapes invisible characters such as U+202E, which would reorder the text around a key. */
-const visible = (text) => text.replace(/[\p{Cf}\p{Zl}\p{Zp}]/gu, (letter) => `\\u{${letter.codePointAt(0).toString(16)}}`);
+export const visible = (text) => text.replace(/[\p{Cf}\p{Zl}\p{Zp}]/gu, (letter) => `\\u{${letter.codePointAt(0).toString(16)}}`);
 /** Names the summary of a block by its first request: 'put "color"'. */
 export const nameOf = ({ requests: [first] }) =>
   visible(!first ? 'no request' : first.may_put ? `put ${first.may_put}` : first.key === '""' ? first.op : `${first.op} ${first.key}`);

@@ -93,7 +93,7 @@ $('name').textContent = cluster.name;
 ring.toggle = cluster.allowFaults && toggleLink;
 ring.hint();
 offerSaving(cluster);
-setInterval(() => document.hidden || timeline.load(), REDRAW_MS);
+setInterval(() => document.hidden || timeline.refresh(), REDRAW_MS);
 new Charts(cluster);
 for (let known = false; !known;) {
   try {

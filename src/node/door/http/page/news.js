@@ -2,17 +2,7 @@
 // read from the later state, never assumed from the kind of the event.
 
 import { count, listed, nodes, plural } from './dom.js';
-import { clause, idsOf, isCutOff, linksAre, network, outlook, safety, sentence, text } from './sentences.js';
-
-const FAULTS = {
-  delay: 'Its messages are delayed.',
-  hold_accepted: 'It holds back each Accepted.',
-  hold_promise: 'It holds back each Promise.',
-  hold_decided: 'It hides new decisions from the other nodes.',
-  crash_before: 'It will crash before its next sync.',
-  crash_after: 'It will crash after its next sync.',
-  slow_disk: 'Its syncs take longer.',
-};
+import { clause, FAULTS, idsOf, isCutOff, linksAre, network, outlook, safety, sentence, text } from './sentences.js';
 
 const event = (words, why, kind) => ({ words, why, kind });
 

@@ -1,16 +1,22 @@
-// Keeps the newest trace events of all nodes, notes where some are missing, and puts them in causal order. Pure.
+// Keeps the trace events of all nodes, notes where some are missing, and puts them in causal order. Pure.
 
-const KEPT = 1500;
-const KEPT_UNDECIDED = 200;
+const KEPT = 10000;
+/** A full recording keeps this many events before and after a fault or an election for as long as it can. */
+const CONTEXT = 150;
+const NOTABLE = ['crash', 'silent', 'start', 'Prepare', 'AcceptSync'];
+/** A node's state follows from the last event of each of these kinds. */
+const STATEFUL = ['state', 'synced', 'decided', 'start', 'crash', 'silent', 'gap', 'directory'];
+/** A node that goes on within this time was only slow. */
+const STALL_US = 3e6;
 
 export class Recording {
   /** Only events for which `isWanted` holds are kept, and at most `limit` of them. */
   constructor(isWanted, limit = KEPT) {
-    Object.assign(this, { isWanted, limit, lanes: new Map(), undecided: new Map(), added: 0, latest: 0 });
+    Object.assign(this, { isWanted, limit, lanes: new Map(), added: 0, size: 0, latest: 0 });
   }
 
   lane(node) {
-    return this.lanes.get(node) ?? this.lanes.set(node, { events: [], dropped: [], number: 0, ended: true, cuts: [] }).get(node);
+    return this.lanes.get(node) ?? this.lanes.set(node, { events: [], number: 0, ended: true }).get(node);
   }
 
   /** Takes the `start` of a node's status, and events of its stream. Events may be repeated. */
@@ -20,92 +26,92 @@ export class Recording {
       this.lose(node, start.time - 1);
       Object.assign(lane, { started: start.time, number: 0 });
       this.add(node, { ...start, verb: 'start' });
-      if (start.replayed > 0) {
-        this.add(node, { ...start, verb: 'replay' });
-      }
     }
-    for (const event of events.filter(({ number }) => number > lane.number)) {
-      if (event.number !== lane.number + 1 || event.verb === 'more') {
+    for (const { number, text, ...event } of events.filter((each) => each.number > lane.number)) {
+      if (number !== lane.number + 1) {
         this.add(node, { verb: 'gap', time: event.time });
       }
-      lane.number = event.number;
-      if (this.isWanted(event)) {
-        this.add(node, event);
-      }
+      lane.number = number;
+      this.add(node, event);
     }
+    this.noteAlive(node);
   }
 
-  /**
-   * Takes the status that came with the last events of a stream. After a gap, the status is the only source of the
-   * node's state. It is added one call later, because events that preceded it may still be on their way.
-   */
-  takeStatus(node, { role, promised, accepted, decided, tip, links }) {
-    const lane = this.lane(node);
-    const time = Math.max(this.latest, lane.events.at(-1)?.time ?? 0);
-    const cuts = Object.keys(links).filter((peer) => links[peer] === 'cut').map(Number);
-    if (lane.ended) {
-      return;
-    }
-    if (lane.status) {
-      this.add(node, { ...lane.status, verb: 'status', time });
-    }
-    lane.status = lane.isKnown ? null : { role, promised, accepted, decided, tip };
-    if (cuts.join() !== lane.cuts.join()) {
-      this.add(node, { verb: 'links', cuts, time });
-    }
-  }
-
-  /** Remembers undecided blocks of a log that is accepted in this ballot, because the chain may never have them. */
-  takeUndecided(ballot, blocks) {
-    blocks.forEach((block) => this.undecided.set(`${ballot}/${block.slot}`, { ...this.undecided.get(`${ballot}/${block.slot}`), ...block }));
-    [...this.undecided.keys()].slice(0, -KEPT_UNDECIDED).forEach((key) => this.undecided.delete(key));
+  /** Notes that the node has run until now. If it is lost next, its silence is placed here. */
+  noteAlive(node) {
+    this.latest += 1;
+    this.lane(node).alive = this.latest;
   }
 
   /** Notes that the node no longer answers, unless it has reported its crash. */
   lose(node, before = Infinity) {
-    if (this.lanes.get(node)?.ended === false) {
-      this.add(node, { verb: 'silent', time: Math.min(this.latest + 1, before) });
+    if (!this.lane(node).ended) {
+      this.add(node, { verb: 'silent', time: Math.min(this.lane(node).alive, before) });
+    }
+  }
+
+  /** Takes what the data directory of a stopped node holds, without keys and values. */
+  takeDirectory(node, { promised, accepted, tip, decided, blocks }) {
+    const last = this.lane(node).events.at(-1);
+    if (this.lane(node).ended && last?.verb !== 'directory') {
+      this.add(node, { verb: 'directory', time: last?.time ?? 0, promised, accepted, tip, decided, blocks: blocks.map(({ slot, hash }) => ({ slot, hash })) });
     }
   }
 
   add(node, event) {
     const lane = this.lane(node);
-    const { verb } = event;
-    if (verb === 'gap' && lane.events.at(-1)?.verb === 'gap') {
+    const verb = event.verb === 'more' ? 'gap' : event.verb;
+    if (!this.isWanted({ ...event, verb }) || (verb === 'gap' && (lane.events.at(-1)?.verb ?? 'gap') === 'gap')) {
       return;
     }
-    if (['gap', 'silent', 'start', 'status'].includes(verb)) {
-      Object.assign(lane, { isKnown: verb === 'start' || verb === 'status', status: null }, verb !== 'status' && { cuts: [] });
-    }
-    lane.cuts = event.cuts ?? lane.cuts;
-    lane.ended = verb === 'crash' || verb === 'silent';
-    lane.events.push({ ...event, node });
+    lane.ended = ['crash', 'silent', 'directory'].includes(verb);
+    lane.events.push({ ...event, verb, node });
     this.latest = Math.max(this.latest, event.time);
     this.added += 1;
-    if (this.added > this.limit) {
-      this.dropOldest();
+    this.size += 1;
+    if (this.size > this.limit) {
+      this.omitQuarter();
     }
   }
 
-  /** Of the dropped events, the last one of each kind stays as a hidden event, because the node's state follows from them. */
-  dropOldest() {
-    const event = byFirstEvent([...this.lanes.values()].map(({ events }) => events))[0].shift();
-    const lane = this.lane(event.node);
-    lane.dropped = [...lane.dropped.filter(({ verb }) => verb !== event.verb), { ...event, isDropped: true }];
+  /** Replaces old events, ordinary ones first, by an `omitted` event and the hidden events that give the state after it. */
+  omitQuarter() {
+    const all = this.all().sort((a, b) => a.time - b.time);
+    const isNear = new Uint8Array(all.length).fill(1, -all.length / 4);
+    all.forEach(({ verb, disk, isDropped }, i) => !isDropped && (NOTABLE.includes(verb) || (verb === 'state' && !disk))
+      && isNear.fill(1, Math.max(i - CONTEXT, 0), i + CONTEXT));
+    const dropped = new Set([...new Set([...all.filter((_, i) => !isNear[i]), ...all])].slice(0, all.length / 4));
+    for (const [node, lane] of this.lanes) {
+      let remains = [];
+      lane.events = lane.events.flatMap((event, i, events) => {
+        if (!dropped.has(event)) {
+          remains = [];
+          return [event];
+        }
+        remains = STATEFUL.includes(event.verb) ? [...remains.filter(({ verb }) => verb !== event.verb), { ...event, isDropped: true }] : remains;
+        return dropped.has(events[i + 1]) ? [] : [...remains, { verb: 'omitted', node, time: event.time }];
+      });
+    }
+    this.size = this.all().length;
   }
 
-  /** Takes the events and the undecided blocks of a saved recording. */
-  load(events, undecided = []) {
-    events.map((event) => (event.verb === 'more' ? { ...event, verb: 'gap' } : event)).filter(this.isWanted).forEach((event) => this.add(event.node, event));
-    this.undecided = new Map(undecided);
+  /** Takes the events of a saved recording. */
+  load(events) { events.forEach((event) => this.add(event.node, event)); }
+
+  /** Continues a recording whose `lanes` were saved as an array. */
+  resume(lanes) {
+    for (const [node, lane] of lanes) {
+      this.load(lane.events);
+      this.lanes.set(node, lane);
+    }
   }
 
   /** Returns all events, node by node. */
-  all() { return [...this.lanes.values()].flatMap(({ dropped, events }) => [...dropped, ...events]); }
+  all() { return [...this.lanes.values()].flatMap(({ events }) => events); }
 
   /** Returns copies of all events. A message comes before its arrival even if the nodes' clocks differ. */
   ordered() {
-    const queues = [...this.lanes.values()].map(({ dropped, events }) => [...dropped, ...events].map((event) => ({ ...event })));
+    const queues = [...this.lanes.values()].map(({ events }) => events.flatMap((event, i) => expand({ ...event }, events[i + 1])));
     pair(queues.flat());
     const done = new Set();
     for (let open = byFirstEvent(queues); open.length > 0; open = byFirstEvent(open)) {
@@ -115,16 +121,26 @@ export class Recording {
   }
 }
 
-const byFirstEvent = (queues) => queues.filter((queue) => queue.length > 0).sort((a, b) => a[0].time - b[0].time);
+/** Adds the replay to a start, and removes a silence that the node's next event disproves. */
+function expand(event, next) {
+  if (event.verb === 'start') {
+    event.blocks = next?.disk && next.disk.tip === event.tip && next.disk.accepted === event.accepted ? next.blocks : [];
+    return event.replayed > 0 ? [event, { ...event, verb: 'replay' }] : [event];
+  }
+  const goesOn = next && !['start', 'directory', 'omitted'].includes(next.verb) && next.time - event.time < STALL_US;
+  return event.verb === 'silent' && goesOn ? [] : [event];
+}
+
+const byFirstEvent = (queues) => queues.filter((queue) => queue.length > 0).sort((a, b) => a[0].time - b[0].time || a[0].node - b[0].node);
 
 /** Links each arrival with an equal message, by the fields `sent` and `arrival`: the oldest within 0.1 s, or else the nearest. */
 function pair(events) {
   const sent = new Map();
-  for (const event of events.filter(({ to, cut, isDropped }) => to && !cut && !isDropped)) {
+  for (const event of events.filter(({ to, cut }) => to && !cut)) {
     const key = [event.node, event.to, event.verb, event.ballot, event.slot].join();
     sent.set(key, [...sent.get(key) ?? [], event]);
   }
-  for (const event of events.filter(({ verb, isDropped }) => verb === 'received' && !isDropped)) {
+  for (const event of events.filter(({ verb }) => verb === 'received')) {
     const equal = sent.get([event.from, event.node, event.message, event.ballot, event.slot].join()) ?? [];
     const distance = ({ time }) => Math.max(Math.abs(time - event.time), 100000);
     event.sent = equal.sort((a, b) => distance(a) - distance(b) || a.time - b.time).shift();

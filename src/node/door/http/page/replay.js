@@ -1,43 +1,58 @@
 // Derives the state of every node after each recorded event. Pure. What the events do not show stays unknown.
 
-import { Origins, ownerOf, slotOf, slotsIn } from './origins.js';
+import { Facts, hashOf } from './facts.js';
+
+/** Only this many of the newest slots of a disk are followed. */
+const FOLLOWED = 64;
 
 /**
  * The state of a node:
  *   up       true, false, or null if unknown
- *   role     'leader', 'candidate', 'follower', or null if unknown
+ *   role     as in its status, or null if unknown
  *   decided  the newest slot that it knows as decided
- *   cuts     the peers to which its link is cut
- *   disk     null if unknown, or { promised, accepted, tip, decided, origins }. `decided` is the slot that is
- *            stored as decided, or null if unknown. `origins` maps the slots above it to origins (origins.js)
+ *   links    as in its status, or null if unknown. `cuts` lists the cut ones, and `lost` those that were up and are silent
+ *   faults   the names of its injected faults. `full` is set if its disk is full
+ *   table    null if unknown, or { at, members }
+ *   disk     null if unknown, or { promised, accepted, tip, decided, hashes }. `decided` is the slot that is stored as
+ *            decided, and `hashes` maps slots to the hashes of their blocks
  *   isStale  it has stopped answering, so its disk may hold more
  */
-export const UNKNOWN = { up: null, role: null, decided: 0, cuts: [], disk: null, isStale: false };
+export const UNKNOWN = { up: null, role: null, decided: 0, links: null, cuts: [], lost: [], faults: [], full: false, table: null, disk: null, isStale: false };
+
+/** Returns the newest table of members that one of the nodes has. */
+export const tableOf = (states) => [...states.values()].map((state) => state?.table).filter(Boolean).sort((a, b) => b.at - a.at)[0];
 
 /**
- * Takes events in causal order, and the `context` of Origins. Returns the origins, and sets on each event:
+ * Takes events in causal order. Returns their facts, and sets on each event:
  *   state     the state of its node after it
+ *   next      the next event of its node
+ *   changes   on a state event: what has changed, as [kind, details]
  *   repeats   on a sync that changes neither ballots nor blocks
  *   adopts    on a sync that accepts the log in a new ballot
- *   lost      on a sync that removes an undecided block: { slot, block, winner, isReplaced }
+ *   lost      on a sync that removes an undecided block: { slot, block, winner, isReplaced, retriedIn }
  *   survived  on a new leader's decision of adopted blocks: { first, slot, block, holders }
  */
-export function replay(events, context) {
-  const origins = new Origins(events, context);
-  const states = new Map();
+export function replay(events) {
+  const facts = new Facts(events);
+  lookAhead(events, facts.firstDisks);
+  const [states, promises] = [new Map(), new Map()];
   for (const event of events) {
-    const before = states.get(event.node) ?? UNKNOWN;
-    event.state = { ...before, ...changeOf(before, event, origins) };
-    states.set(event.node, event.state);
-    if (event.verb === 'synced' && before.disk) {
-      Object.assign(event, describeSync(before.disk, event.state.disk, origins));
+    const { node, verb, ballot } = event;
+    const before = states.get(node) ?? UNKNOWN;
+    event.state = { ...before, ...changeOf(before, event) };
+    if (verb === 'state' && !event.isDropped) {
+      event.changes = before.links ? changesOf(node, before, event.state, states) : [];
+    } else if (verb === 'synced' && before.disk && !event.isDropped) {
+      Object.assign(event, describeSync(before.disk, event.state.disk, facts));
+      if (ballot !== before.disk.promised) {
+        promises.set(ballot, new Map(promises.get(ballot)).set(node, before.disk));
+      }
+    } else if (event.by) {
+      event.survived = survivorsOf(event, promises.get(ballot) ?? [], facts);
     }
-    const adoption = event.by && origins.adoptions.get(event.ballot);
-    if (adoption && event.first <= adoption.tip) {
-      event.survived = { first: event.first, slot: Math.min(adoption.tip, event.slot), block: context.chain.get(event.first), holders: adoption.holders };
-    }
+    states.set(node, event.state);
   }
-  return origins;
+  return facts;
 }
 
 /** Returns the state of each node that has an event, after the events up to and including `last`. */
@@ -45,49 +60,93 @@ export function stateAt(events, last) {
   return new Map(events.slice(0, events.indexOf(last) + 1).map(({ node, state }) => [node, state]));
 }
 
-function diskOf({ promised = null, accepted = null, tip = 0 }, stored, decided, origins) {
-  return { promised, accepted, tip, decided: stored, origins: new Map(slotsIn(decided + 1, tip).map((slot) => [slot, origins.of(accepted, slot)])) };
+function diskOf({ promised = null, accepted = null, tip = 0, decided = 0 }, blocks = [], older = []) {
+  const hashes = [...older, ...blocks.filter(({ hash }) => hash).map((block) => [block.slot, hashOf(block)])];
+  return { promised, accepted, tip, decided, hashes: new Map(hashes.filter(([slot]) => slot <= tip && slot > tip - FOLLOWED)) };
 }
 
-function changeOf(before, event, origins) {
-  const { verb, node, ballot } = event;
-  const { disk } = before;
-  switch (verb) {
-    case 'gap':
-      return UNKNOWN;
-    case 'links':
-      return { cuts: event.cuts };
-    case 'status':
-      // A recorded sync is at least as recent as the status.
-      return disk && !before.isStale ? { up: true, role: before.role ?? event.role }
-        : { up: true, role: event.role, decided: event.decided, disk: diskOf(event, null, event.decided, origins), isStale: false };
-    case 'crash':
-    case 'silent':
-      return { up: false, role: null, decided: disk?.decided ?? before.decided, isStale: verb === 'silent' };
-    case 'start': {
-      // `cairn trace` does not learn what a node has found, but an intact disk holds the last sync.
-      const found = event.tip !== undefined ? diskOf(event, event.decided, event.decided, origins) : event.same_disk && !before.isStale ? disk : null;
-      return { ...UNKNOWN, up: true, role: 'follower', disk: found, decided: event.decided ?? (found ? before.decided : 0) };
-    }
-    case 'synced': {
-      const role = ownerOf(ballot) !== node ? 'follower' : ballot !== event.accepted ? 'candidate' : before.role === 'candidate' ? 'leader' : before.role;
-      return { up: true, role, isStale: false, decided: Math.max(before.decided, event.decided ?? 0),
-        disk: diskOf({ promised: ballot, accepted: event.accepted, tip: event.slot }, event.decided ?? null, event.decided ?? before.decided, origins) };
-    }
-    case 'decided':
-      return { up: true, decided: event.slot, role: event.by ? 'leader' : before.role };
-    default:
-      return { up: true, role: { Prepare: 'candidate', AcceptSync: 'leader', Accept: 'leader' }[verb] ?? before.role };
+/** Sets `next` and `found`. A disk does not change while its node is down, so the next start or the directory shows it. */
+function lookAhead(events, found) {
+  const next = new Map();
+  for (const event of [...events].reverse()) {
+    const { node, verb } = event;
+    Object.assign(event, { next: next.get(node), found: found.get(node) });
+    next.set(node, event);
+    const isIntact = verb === 'start' && event.tip > 0 && !event.repaired?.length;
+    found.set(node, isIntact ? diskOf(event, event.blocks) : verb === 'directory' ? event.found ?? diskOf(event, event.blocks) : null);
   }
 }
 
-function describeSync(old, now, origins) {
-  const successorOf = (slot) => now.origins.get(slot) ?? origins.winnerOf(slot);
-  const origin = [...old.origins.values()].find((each) => slotOf(each) > now.tip || origins.differ(each, successorOf(slotOf(each))));
-  const slot = origin && slotOf(origin);
+function changeOf(before, event) {
+  const { verb, found } = event;
+  switch (verb) {
+    case 'gap':
+      return { ...UNKNOWN, table: before.table };
+    case 'omitted':
+    case 'directory':
+      return {};
+    case 'state': {
+      const peers = (test) => Object.keys(event.links).map(Number).filter((peer) => test(event.links[peer], peer));
+      const wasUp = (peer) => !before.links || before.links[peer] === 'up' || before.lost.includes(peer);
+      return { up: true, isStale: false, role: event.role, links: event.links, faults: event.faults, full: event.full,
+        cuts: peers((link) => link === 'cut'), lost: peers((link, peer) => link === 'silent' && wasUp(peer)),
+        table: event.members && { at: event.members_at, members: event.members },
+        ...event.disk && { decided: event.decided, disk: diskOf(event.disk, event.blocks) } };
+    }
+    case 'crash':
+    case 'silent': {
+      // Somebody may have put an older copy of the directory in its place.
+      const isFound = found && !(found.decided < before.disk?.decided || parseInt(found.promised, 10) < parseInt(before.disk?.promised, 10));
+      const disk = event.when === 'wipe' ? diskOf({}) : isFound ? found : before.disk;
+      return { up: false, disk, decided: disk?.decided ?? before.decided, isStale: verb === 'silent' && !isFound };
+    }
+    case 'start':
+      return { ...UNKNOWN, up: true, links: {}, table: before.table, disk: event.tip === undefined ? null : diskOf(event, event.blocks), decided: event.decided ?? 0 };
+    case 'synced': {
+      const older = [...before.disk?.hashes ?? []].filter(([slot]) => !event.isDropped && slot < event.written);
+      return { up: true, isStale: false, decided: Math.max(before.decided, event.decided ?? 0),
+        disk: diskOf({ promised: event.ballot, accepted: event.accepted, tip: event.slot, decided: event.decided }, event.blocks, older) };
+    }
+    default:
+      return { up: true, isStale: false, decided: verb === 'decided' ? event.slot : before.decided };
+  }
+}
+
+/** Both ends report a link and all nodes report the members, so only the report that changes the cluster's state counts. */
+function changesOf(node, old, now, states) {
+  const added = (field, from = old, to = now) => to[field].filter((each) => !from[field].includes(each));
+  const agrees = (field) => (peer) => states.get(peer)?.up && states.get(peer)[field].includes(node);
+  const byOneEnd = (peers) => peers.filter((peer) => !agrees('cuts')(peer));
+  const table = tableOf(states);
+  const isNewTable = table && now.table?.at > table.at && JSON.stringify(table.members) !== JSON.stringify(now.table.members);
+  return [
+    ['cut', byOneEnd(added('cuts'))],
+    ['fixed', byOneEnd(added('cuts', now, old))],
+    ['lost', added('lost').filter(agrees('lost'))],
+    ['heard', added('lost', now, old).filter(agrees('lost')).filter((peer) => now.links[peer] === 'up')],
+    ...added('faults').map((fault) => [fault === 'pause' ? 'paused' : 'fault', [fault]]),
+    ...added('faults', now, old).map((fault) => [fault === 'pause' ? 'resumed' : 'cleared', [fault]]),
+    [now.full ? 'full' : 'freed', now.full === old.full ? [] : [node]],
+    ['stepsDown', old.role === 'leader' && !['leader', 'paused'].includes(now.role) ? [node] : []],
+    ['votes', old.role === 'learner' && now.role === 'follower' ? [node] : []],
+    ['members', isNewTable ? now.table.members : []],
+  ].filter(([, details]) => details.length > 0 && details[0] !== 'full_disk');
+}
+
+function describeSync(old, now, facts) {
+  const successorOf = (slot) => now.hashes.get(slot) ?? (slot <= now.decided ? facts.chain.get(slot) : undefined);
+  const [slot, hash] = [...old.hashes].find(([at, each]) => at > old.decided && !facts.decided.has(each) && (at > now.tip || (successorOf(at) ?? each) !== each)) ?? [];
+  const block = facts.blockOf(hash);
   return {
-    repeats: !origin && ['promised', 'accepted', 'tip'].every((field) => old[field] === now[field]),
+    repeats: !block && ['promised', 'accepted', 'tip'].every((field) => old[field] === now[field]),
     adopts: old.accepted !== now.accepted,
-    lost: origin && { slot, block: origins.blockOf(origin), isReplaced: slot <= now.tip, winner: slot <= now.tip && origins.blockOf(successorOf(slot)) },
+    lost: block && { slot, block, isReplaced: slot <= now.tip, winner: facts.blockOf(successorOf(slot)), retriedIn: !block.op && facts.slotOf(block.ids[0]) },
   };
+}
+
+/** `promised` has the disk that each node had when it promised the leader's ballot. */
+function survivorsOf({ blocks = [] }, promised, facts) {
+  const holdersOf = (block) => [...promised].filter(([, disk]) => disk.hashes.get(block.slot) === block.hash).map(([id]) => id).sort();
+  const adopted = blocks.filter((block) => holdersOf(block).length > 0);
+  return adopted[0] && { first: adopted[0].slot, slot: adopted.at(-1).slot, block: facts.blockOf(adopted[0].hash), holders: holdersOf(adopted.at(-1)) };
 }

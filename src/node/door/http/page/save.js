@@ -13,8 +13,7 @@ export function offerSaving(cluster) {
       $('sentence').textContent = 'The recording can\'t be saved while the server of this page does not answer.';
       return;
     }
-    const { name, recording, ids, blocks, voterCount } = cluster;
-    const data = { name, ids, voters: voterCount, blocks: [...blocks.values()], undecided: [...recording.undecided], events: recording.all() };
+    const data = { name: cluster.name, ids: cluster.ids, events: cluster.recording.all() };
     // Without "<", no key or value can end the script element that holds the data.
     const html = template.replace('"RECORDING"', () => JSON.stringify(data).replace(/</g, '\\u003c'));
     const href = URL.createObjectURL(new Blob([html], { type: 'text/html' }));

@@ -1,51 +1,66 @@
 // Shows the state at a step (replay.js) in the form that the headline, the ring and the grid of disks take. Pure.
 
 import { count, listed, nodes, slots } from './dom.js';
-import { UNKNOWN } from './replay.js';
-import { clause, sentence, text } from './sentences.js';
+import { tableOf, UNKNOWN } from './replay.js';
+import { clause, outlook, sentence, text, troubles } from './sentences.js';
+import { assess, badgeOf, linkName } from './state.js';
 
 export class Scene {
   /** `states` is the result of stateAt. The grid marks the node of the step, and shows a block that it loses. */
-  constructor(states, { ids, voters, origins }, step) {
-    const all = ids.map((id) => ({ id, ...states.get(id) ?? UNKNOWN }));
-    const round = ({ disk }) => parseInt(disk?.promised, 10) || 0;
-    const [leader] = all.filter(({ role }) => role === 'leader').sort((a, b) => round(b) - round(a));
-    Object.assign(this, { ids, voters, origins, step, all, leader });
+  constructor(states, { ids, facts }, step) {
+    const table = tableOf(states);
+    const roleOf = (id, of = table) => (of ? of.members.find((member) => member.id === id)?.role ?? null : 'voter');
+    // A node without events is down if the others report that they do not hear it.
+    const unseen = (id) => {
+      const links = [...states.values()].map((state) => state?.up && state.links?.[id]);
+      return links.includes('silent') && !links.includes('up') ? { ...UNKNOWN, up: false, disk: facts.firstDisks.get(id), decided: facts.firstDisks.get(id)?.decided ?? 0 } : UNKNOWN;
+    };
+    const all = [...new Set([...ids, ...table?.members.map(({ id }) => id) ?? []])].sort()
+      .map((id) => ({ id, ...states.get(id) ?? unseen(id) })).filter(({ id, up }) => up || roleOf(id));
+    Object.assign(this, { ids: all.map(({ id }) => id), table, facts, step, all });
+    // The rules of the live page apply. A node whose state is unknown counts as a follower, so that no outage is guessed.
+    this.state = assess(all.map(({ id, up, role, cuts, lost, faults, full, disk, decided, table: own }) => ({
+      id, role: roleOf(id), up: up !== false, removed: role === 'removed', joins: roleOf(id) === 'joining' || (roleOf(id) === 'voter' && roleOf(id, own) !== 'voter'),
+      now: { role: role ?? 'follower', quorum: true, ballot: disk?.promised, full, decided, faults: Object.fromEntries(faults.map((name) => [name, true])),
+        links: Object.fromEntries([...lost.filter((peer) => this.node(peer).lost.includes(id)).map((peer) => [peer, 'silent']), ...cuts.map((peer) => [peer, 'cut'])]) } })));
   }
 
   node(id) { return this.all.find((node) => node.id === id) ?? UNKNOWN; }
   idsWith(test) { return this.all.filter(test).map(({ id }) => id); }
 
   link(a, b) {
-    const [one, other] = [this.node(a), this.node(b)];
-    return one.cuts.includes(b) || other.cuts.includes(a) ? 'cut' : one.up && other.up ? 'up' : 'silent';
+    const link = this.state.links.get(linkName(a, b));
+    return link === 'cut' || (this.node(a).up && this.node(b).up) ? link : 'silent';
   }
 
   badge(id) {
     const { up, role } = this.node(id);
-    if (!up) {
-      return { word: up === null ? 'unknown' : 'down', kind: 'away' };
+    const { word, kind } = badgeOf(this.state.nodes.find((node) => node.id === id), this.state);
+    if (up === null || (up && !role)) {
+      return up ? { word: 'up', kind: 'good' } : { word: 'unknown', kind: 'away' };
     }
-    if (role === 'leader') {
-      return id === this.leader.id ? { word: role, kind: role } : { word: 'old leader', kind: 'bad' };
-    }
-    return { word: role ?? 'up', kind: role === 'candidate' ? role : 'good' };
+    return !up || ['bad', 'away'].includes(kind) ? { word, kind } : role === 'candidate' ? { word: role, kind: role }
+      : role === 'leader' && id !== this.state.leader ? { word: 'old leader', kind: 'bad' } : { word, kind };
   }
 
   headline() {
-    const { leader, voters } = this;
-    const quorum = Math.floor(voters / 2) + 1;
-    const [down, unknown] = [false, null].map((value) => this.idsWith(({ up }) => up === value));
-    const candidates = this.idsWith(({ role }) => role === 'candidate');
-    const hasMajority = this.ids.length - down.length >= quorum;
-    const words = !hasMajority ? 'There is no majority' : candidates.length > 0 ? clause(candidates, 'asks for promises', 'ask for promises')
-      : leader ? `Node ${leader.id} leads` : this.all.every(({ up, role }) => up === false || role) ? 'No node leads' : 'The leader is unknown';
-    const ballot = (candidates.length > 0 ? this.node(candidates[0]) : leader)?.disk?.promised;
+    const { state, table } = this;
+    const unknown = this.idsWith(({ up, role }) => up !== false && !role);
+    const candidates = this.idsWith(({ up, role }) => up && role === 'candidate');
+    const isBlocked = table && state.writes === 'no majority';
+    const words = isBlocked ? 'There is no majority' : state.writes === 'forming' ? 'A new cluster is forming'
+      : candidates.length > 0 ? clause(candidates, 'asks for promises', 'ask for promises')
+        : state.leader ? `Node ${state.leader} leads${{ full: ', but writes are refused', held: ', but writes wait' }[state.writes] ?? ''}`
+          : unknown.length > 0 ? 'The leader is unknown' : 'No node leads a majority';
+    const [worst, ...more] = [isBlocked && state.groups.length > 1 && 'the network is split', ...troubles(state)].filter(Boolean);
+    const ballot = this.node(candidates[0] ?? state.leader).disk?.promised;
     const promised = ballot ? this.idsWith(({ disk }) => disk?.promised === ballot) : [];
     return {
-      kind: !hasMajority ? 'bad' : leader && down.length + unknown.length + candidates.length === 0 ? 'good' : 'busy',
-      words: sentence([words, clause(down, 'is down', 'are down')].filter(Boolean).join('; ')),
-      reason: text(ballot && `Ballot ${ballot} is promised on the disk${promised.length === 1 ? '' : 's'} of ${nodes(promised)}; a majority is ${quorum} of ${voters}.`,
+      kind: isBlocked || state.writes === 'full' ? 'bad' : state.writes === 'go' && !worst && unknown.length + candidates.length === 0 ? 'good' : 'busy',
+      words: sentence([words, worst].filter(Boolean).join('; ')),
+      reason: text(more.map(sentence), (isBlocked || ['full', 'held'].includes(state.writes)) && outlook(state),
+        ballot && `Ballot ${ballot} is promised on the disk${promised.length === 1 ? '' : 's'} of ${nodes(promised)}.`,
+        table && `A majority is ${state.quorum} of ${state.voters}.`,
         unknown.length > 0 && `The recording does not show the state of ${nodes(unknown)} here.`),
     };
   }
@@ -59,18 +74,19 @@ export class Scene {
   }
 
   cell({ disk, decided, isStale }, slot) {
-    const { origins } = this;
+    const { facts } = this;
     if (!disk || slot > disk.tip) {
       return { slot, state: disk && !isStale ? 'empty' : 'unknown' };
     }
-    const origin = disk.origins.get(slot);
-    if (!origin || (slot <= decided && origins.hasWon(origin))) {
-      return slot <= decided ? { slot, state: 'decided', block: origins.chain.get(slot) } : { slot, state: 'accepted' };
+    // A node can learn of a decision before the decided block replaces another one on its disk.
+    const hash = disk.hashes.get(slot) ?? (slot <= disk.decided ? facts.chain.get(slot) : undefined);
+    if (slot <= disk.decided || (slot <= decided && (!hash || facts.decided.has(hash) || !facts.chain.has(slot)))) {
+      return { slot, state: 'decided', block: facts.blockOf(hash) };
     }
     // The block competes with one that is decided by now, or that is accepted in a later ballot.
-    const rivals = this.all.filter((other) => other.disk?.tip >= slot && (other.decided >= slot || parseInt(other.disk.accepted, 10) > parseInt(disk.accepted, 10)));
-    const variant = Number(rivals.some((other) => origins.differ(origin, other.disk.origins.get(slot) ?? origins.winnerOf(slot))));
-    return { slot, state: 'accepted', block: origins.blockOf(origin), variant };
+    const rivalOf = (other) => (other.decided >= slot ? facts.chain.get(slot)
+      : parseInt(other.disk?.accepted, 10) > parseInt(disk.accepted, 10) && other.disk.hashes.get(slot));
+    return { slot, state: 'accepted', block: facts.blockOf(hash), variant: Number(Boolean(hash) && this.all.map(rivalOf).some((rival) => rival && rival !== hash)) };
   }
 
   caption(_, selected) {

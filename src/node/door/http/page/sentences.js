@@ -10,6 +10,16 @@ export const sentence = (words) => words && `${capital(words)}.`;
 export const text = (...sentences) => sentences.flat().filter(Boolean).join(' ');
 export const linksAre = (names, what) => (names.length === 1 ? `the link ${names[0]} is ${what}` : `the links ${listed(names)} are ${what}`);
 
+export const FAULTS = {
+  delay: 'Its messages are delayed.',
+  hold_accepted: 'It holds back each Accepted.',
+  hold_promise: 'It holds back each Promise.',
+  hold_decided: 'It hides new decisions from the other nodes.',
+  crash_before: 'It will crash before its next sync.',
+  crash_after: 'It will crash after its next sync.',
+  slow_disk: 'Its syncs take longer.',
+};
+
 export const isCutOff = (node) => node.reach === 'alone' || node.reach === 'apart';
 const isDown = (node) => node.settled && !node.up && !node.hidden;
 
@@ -50,7 +60,7 @@ export function safety(state) {
 }
 
 /** All that is wrong, the worst first. A node is named for its worst trouble only. */
-function troubles(state) {
+export function troubles(state) {
   const kinds = [
     [isDown, 'is down', 'are down'],
     [(node) => node.paused, 'is paused', 'are paused'],

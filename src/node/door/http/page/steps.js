@@ -1,8 +1,9 @@
 // Turns the events of recording.js into the steps of the timeline, each with a label, a position and a sentence. Pure.
 
 import { CLIENT, withClient } from './clients.js';
-import { capital, count, labelOf, nodes, plural, shortened, slots } from './dom.js';
+import { capital, count, labelOf, listed, nodes, plural, shortened, slots, visible } from './dom.js';
 import { replay } from './replay.js';
+import { FAULTS } from './sentences.js';
 
 const PAUSE_US = 150000;
 // Widths in the units of the drawing.
@@ -12,19 +13,57 @@ const [LETTER, PADDING, SPACE, PAUSE] = [6.8, 12, 5, 24];
 const range = ({ first, slot = 0 }) => slots(first ?? slot, slot);
 const upTo = (slot = 0) => `up to slot ${count(slot)}`;
 const promise = (ballot) => (ballot ? `the promise for ballot ${ballot}` : 'no promise');
-const named = (block) => (block?.requests ? ` (${shortened(labelOf(block), 40)})` : '');
+// The label is not shortened, so that the sentences show all that a saved file contains.
+const named = (block) => (block?.requests ? ` (${labelOf(block)})` : '');
+const withRole = (members, ...roles) => members.filter(({ role }) => roles.includes(role)).map(({ id }) => id);
 const CRASHES = {
   'before sync': 'crashes just before a sync, so its disk lacks what it was about to store',
   'after sync': 'crashes just after the sync: its disk has the data, but it has acknowledged that to nobody',
+  wipe: 'loses its disk, and with it all its promises and blocks',
+  restart: 'restarts itself, to load a checkpoint or to repair its disk',
 };
+
+/** For each change of a node's state (replay.js): its label, and what the node does. */
+const CHANGES = {
+  cut: (ids) => [`cut ${ids}`, `has its link to ${nodes(ids)} cut, in both directions`],
+  fixed: (ids) => [`fixed ${ids}`, `has its link to ${nodes(ids)} restored`],
+  lost: (ids) => [`lost ${ids}`, `has lost contact with ${nodes(ids)}`],
+  heard: (ids) => [`hears ${ids}`, `hears ${nodes(ids)} again`],
+  paused: () => ['paused', 'is paused, so it neither hears nor answers the others'],
+  resumed: () => ['resumed', 'is resumed'],
+  fault: ([name]) => ['fault', `gets an injected fault. ${FAULTS[name].slice(0, -1)}`],
+  cleared: ([name]) => ['fault off', `no longer has the injected fault ${name}`],
+  full: () => ['disk full', 'has a full disk, and takes no new blocks'],
+  freed: () => ['disk free', 'has free space on its disk again'],
+  stepsDown: () => ['steps down', 'stops leading'],
+  votes: () => ['has a vote', 'has a vote from now on, by a decided block'],
+  members: (members) => {
+    const [voters, others] = [withRole(members, 'voter'), withRole(members, 'joining', 'learner')];
+    return ['members', `knows a change of the members as decided: the votes belong to ${nodes(voters)}, so a majority is ${Math.floor(voters.length / 2) + 1} of ${
+      voters.length}${others.length > 0 ? `, without ${nodes(others)}` : ''}`];
+  },
+};
+
+function describeReply({ outcome, unchanged, slot, reason, awaited, write }) {
+  const decided = `decided in slot ${count(slot)}`;
+  const failure = outcome === 'condition_failed' ? 'its condition has failed' : visible(reason);
+  const [label, result] = unchanged ? ['no change', `changed nothing${failure && `, because ${failure}`}. Its block is ${decided} all the same`]
+    : outcome === 'ok' ? ['ok', `is ${decided}`]
+      : outcome === 'condition_failed' ? ['failed', `is ${decided}, but ${failure}, so at most its else branch has run`]
+        : outcome === 'unknown_outcome' ? ['unknown', `has an unknown outcome: ${failure}`] : ['refused', `is refused, so this attempt changed nothing: ${failure}`];
+  return !awaited ? ['unanswered', 'client gone', `can't answer, because the client no longer waits. The write${named(write)} ${result}`]
+    : label === 'ok' ? ['client', label, `acknowledges the write${named(write)} to the client. It ${result}, and survives any crash`]
+      : ['unanswered', label, `answers the client that the write${named(write)} ${result}`];
+}
 
 /** For each event that is shown: its style, its label, and what the node does. `to` names the receivers. */
 const KINDS = {
-  Request: (e, to) => ['client', e.block?.requests ? shortened(labelOf(e.block), 14) : 'request',
-    e.block?.requests ? `sends a write${named(e.block)} to ${to}, and waits for the acknowledgement` : `sends ${to} a request whose content is not recorded`],
-  Ack: (e) => ['client', 'ok', `acknowledges the write${named(e.block)} to the client${e.via === e.node ? '' : ` through node ${e.via}`}. From now on it survives any crash`],
-  NoAck: (e) => ['unanswered', 'no ack', `gets no acknowledgement of its write${named(e.block)} from node ${e.leader}, which ${
-    e.cause.verb === 'crash' ? 'has crashed' : 'no longer leads'}. The write may survive or be lost, so a new attempt is safe only with a condition`],
+  Request: (e, to) => ['client', shortened(labelOf(e.write), 14), `sends ${e.isRetry ? 'the same write' : 'a write'}${named(e.write)} to ${to}${
+    e.isRetry ? ' again. Its request ID is the same, so it takes effect at most once' : ''}`],
+  Reply: describeReply,
+  NoAck: (e) => ['unanswered', 'no ack', `gets no acknowledgement of its write${named(e.write)} from node ${
+    e.cause.node}, whose process has ended. The write may survive or be lost, so a new attempt is safe only with a condition or with the same request ID`],
+  state: ({ changes }) => ['change', CHANGES[changes[0][0]](changes[0][1])[0], listed(changes.map(([kind, details]) => CHANGES[kind](details)[1]))],
   Prepare: (e, to) => ['election', `Prepare ${e.ballot}`, `wants to lead, and asks ${to} to promise ballot ${e.ballot}`],
   Promise: (e, to) => ['election', 'Promise', `promises ${to} to reject ballots below ${e.ballot}, and reports its log ${upTo(e.slot)}${
     e.accepted ? `, accepted in ballot ${e.accepted}` : ''}`],
@@ -46,7 +85,7 @@ const KINDS = {
     : `syncs its disk, so ${e.ballot === e.accepted ? `its log ${upTo(e.slot)}` : `${promise(e.ballot)} and its log ${upTo(e.slot)}`} will survive a crash`],
   decided: (e) => (e.by ? ['decision', `decided ${e.slot}`, `decides ${range(e)}, which a majority has on disk: ${nodes(e.by)}`]
     : ['vote', '✓', `learns${e.from ? ` from node ${e.from}` : ''} of the decision for ${range(e)}`]),
-  crash: (e) => ['crash', '✕ crash', CRASHES[e.when] ?? 'is killed, and keeps only what it has synced'],
+  crash: (e) => ['crash', `✕ ${['wipe', 'restart'].includes(e.when) ? e.when : 'crash'}`, CRASHES[e.when] ?? 'is killed, and keeps only what it has synced'],
   silent: () => ['crash', '✕ silent', 'stops answering at about this point, so its last events may be missing'],
   start: ({ state: { disk, decided } }) => ['start', 'start', !disk ? 'starts, but the recording does not show what its disk holds'
     : disk.tip === 0 ? 'starts with an empty log' : `starts, and finds on its disk ${promise(disk.promised)} and its log ${upTo(disk.tip)}${
@@ -54,49 +93,49 @@ const KINDS = {
   replay: (e) => ['start', 'replay', `replays ${plural(e.replayed, 'decided block')} from its own disk${
     e.keys === null ? '' : `, which gives ${plural(e.keys, 'key')}`}`],
   gap: () => ['missing', 'gap', 'may have had events here that are not recorded, for example because nobody watched or too many came at once'],
+  omitted: () => ['missing', 'omitted', 'had events here that the page has dropped, because its recording was full. It drops old, ordinary writes first'],
 };
 
-/** These events only give a node's state. */
-const HIDDEN = ['status', 'links'];
-export const isRecorded = (event) => Object.hasOwn(KINDS, event.message ?? event.verb) || HIDDEN.includes(event.verb);
+/** These events only give a node's state, or a fact. */
+const HIDDEN = ['directory', 'answers', 'unchanged'];
+export const isRecorded = (event) => Object.hasOwn(KINDS, event.message ?? event.verb) || [...HIDDEN, 'request', 'reply'].includes(event.verb);
+// An idle sync is shown only if the node crashes after it.
+const isHidden = (event) => event.isDropped || HIDDEN.includes(event.verb) || event.changes?.length === 0 || (event.repeats && event.next?.when !== 'after sync');
 
 /** The steps that a viewer can jump to. */
 export const LANDMARKS = {
-  Crash: ({ style }) => style === 'crash',
-  Election: (step, _, steps) => step.verb === 'Prepare' && step === steps.find(({ verb, ballot }) => verb === 'Prepare' && ballot === step.ballot),
+  Crash: ({ style, when }) => style === 'crash' && when !== 'restart',
+  Election: ({ opensElection }) => opensElection,
   'Surviving write': ({ survived }) => survived,
   Restart: ({ verb, tip, lost_chain: wiped }) => verb === 'start' && (tip !== 0 || wiped),
   'Catch-up': ({ verb, slot, messages }) => (verb === 'Blocks' && slot > 0) || messages.some(({ arrival }) => arrival?.catchesUp),
   'Lost write': ({ lost }) => lost,
 };
 
-/** Returns the index of the last such step, or -1. The fate of a write counts only if it follows the last crash. */
-export function landmarkIn(steps, name) {
+/** Returns the indexes of all such steps. */
+export function landmarksIn(steps, name) {
   // If all nodes end in silence, the cluster was stopped, and that is not the crash that a viewer looks for.
   const ends = [...new Map(steps.filter(({ node }) => node !== CLIENT).map((step) => [step.node, step])).values()];
   const stops = ends.every(LANDMARKS.Crash) ? ends.filter(({ verb }) => verb === 'silent') : [];
-  const last = (test) => steps.findLastIndex((step, i) => !stops.includes(step) && test(step, i, steps));
-  const index = last(LANDMARKS[name]);
-  return (steps[index]?.survived || steps[index]?.lost) && index < last(LANDMARKS.Crash) ? -1 : index;
+  return steps.flatMap((step, i) => (LANDMARKS[name](step) && !stops.includes(step) ? [i] : []));
 }
 
 /**
- * Takes the arguments of `replay`. Returns the steps and all events from left to right, the pauses between them,
- * the total width and the origins. Each event is placed as far left as its causes allow, so what nodes do in
+ * Takes events in causal order. Returns the steps and all events from left to right, the pauses between them,
+ * the total width and the facts. Each event is placed as far left as its causes allow, so what nodes do in
  * parallel lines up.
  */
-export function stepsOf(recorded, context) {
-  const origins = replay(recorded, context);
-  const events = withClient(recorded, origins);
-  const [steps, pauses, lanes] = [[], [], new Map()];
-  let [floor, width, time] = [SPACE, 0, null];
-  for (const [i, event] of events.entries()) {
+export function stepsOf(recorded) {
+  const facts = replay(recorded);
+  const events = withClient(recorded.filter(({ verb }) => verb !== 'directory'), facts);
+  const [steps, pauses, lanes, ballots] = [[], [], new Map(), new Set()];
+  let [floor, width, time, decision] = [SPACE, 0, null, 0];
+  for (const event of events) {
     const lane = lanes.get(event.node) ?? lanes.set(event.node, { x: 0, place: -1 }).get(event.node);
-    // An idle sync is shown only if the node crashes after it.
-    if (event.isDropped || HIDDEN.includes(event.verb) || (event.repeats && events.find(({ node }, j) => j > i && node === event.node)?.when !== 'after sync')) {
-      // A cut link, and the status that ends a gap, hold only from now on. Other hidden events follow the lane's last event.
-      const isNew = time !== null && (event.verb === 'links' || (event.verb === 'status' && lane.step?.verb === 'gap'));
-      event.place = isNew ? Math.max(width, lane.place) : lane.place;
+    if (isHidden(event)) {
+      // After a pause or a gap, a hidden event holds only from now on. Otherwise it follows the lane's last event.
+      const isNew = event.time - time > PAUSE_US || lane.last?.verb === 'gap';
+      event.place = time === null ? lane.place : Math.max(isNew ? width : floor, lane.place);
       Object.assign(lane, { place: event.place, x: Math.max(lane.x, event.place) });
       continue;
     }
@@ -105,8 +144,10 @@ export function stepsOf(recorded, context) {
       floor = width + PAUSE;
     }
     time = Math.max(time, event.time);
-    // No message causes a start or a kill, so only time places them.
-    floor = ['start', 'silent'].includes(event.verb) || event.when === 'failProcess' ? Math.max(floor, width + SPACE) : floor;
+    // No message causes a start, a kill or a fault, so only time places them.
+    const isTimed = ['start', 'silent', 'state'].includes(event.verb) || (event.verb === 'crash' && !event.when.endsWith('sync'));
+    floor = isTimed ? Math.max(floor, width + SPACE) : floor;
+    event.opensElection = event.verb === 'Prepare' && !ballots.has(event.ballot) && Boolean(ballots.add(event.ballot));
     noteCatchUp(lane, event);
     if (lane.step?.x >= floor && isBurst(lane, event)) {
       lane.step.messages.push(...event.to ? [event] : []);
@@ -118,8 +159,8 @@ export function stepsOf(recorded, context) {
       }
       continue;
     }
-    // A follower hears of a decision by a heartbeat, which is not recorded. A client sends after all that has happened so far.
-    const cause = event.verb === 'decided' ? lanes.get(event.from)?.decision : event.cause?.end ?? event.sent?.end + FLIGHT;
+    // The heartbeat or the answer that brings a decision to a follower is not recorded.
+    const cause = event.verb === 'decided' ? lanes.get(event.from)?.decision : event.verb === 'Reply' ? decision : event.cause?.end ?? event.sent?.end + FLIGHT;
     const { last } = lane;
     event.x = Math.max(floor, lane.x + ((event.sent && last?.label) || last?.to ? PADDING : 0), cause || 0, event.verb === 'Request' ? lanes.get(event.to)?.x ?? 0 : 0);
     event.end = event.x;
@@ -131,13 +172,14 @@ export function stepsOf(recorded, context) {
       lane.step = event;
     }
     event.place = event.x;
-    floor = event.verb === 'crash' ? event.x + 1 : floor;
+    floor = isTimed || event.verb === 'crash' ? event.x + 1 : floor;
+    decision = event.by ? event.end : decision;
     Object.assign(lane, { x: event.end + SPACE, place: event.x, last: event }, event.by && { decision: event.end });
     width = Math.max(width, event.end + (event.to ? FLIGHT : 0));
   }
   steps.forEach((step) => { step.sentence = sentenceOf(step); });
   const byPlace = (a, b) => a.place - b.place || a.node - b.node;
-  return { steps: steps.sort(byPlace), events: events.sort(byPlace), origins, pauses, width: width + PAUSE };
+  return { steps: steps.sort(byPlace), events: events.sort(byPlace), facts, pauses, width: width + PAUSE };
 }
 
 /** Returns true if the event only repeats the lane's last step: a message to another node, or one more block, vote or rejection. */
@@ -150,7 +192,7 @@ function isBurst({ step, last }, event) {
     return Boolean(!event.sent || event.refusal) && same('message', 'from', 'refusal');
   }
   if (event.verb === 'Accept' && event.slot > step.slot) {
-    return last === step && !event.creates?.length && step.messages.every(({ to }) => to === event.to);
+    return last === step && event.slot <= event.state.disk?.tip && step.messages.every(({ to }) => to === event.to);
   }
   return ['Accepted', 'Behind', 'Refuse'].includes(event.verb) ? same('to')
     : event.to > 0 && step.node !== CLIENT && last === step && same('first', 'slot', 'count') && step.slot === (step.last ?? step).slot;
@@ -167,13 +209,12 @@ function sentenceOf(step) {
   if (survived) {
     const isOne = survived.first === survived.slot;
     return `${capital(range(survived))}${isOne ? named(survived.block) : ''} survived, and node ${node} now decides ${isOne ? 'it' : 'them'}: a new leader must adopt `
-      + `the most recent log among its promises, and ${nodes(survived.holders)} had synced that log before the election.`;
+      + `the most recent log among its promises, and ${nodes(survived.holders)} had synced ${isOne ? 'that block' : 'those blocks'} before the election.`;
   }
   if (lost) {
-    const isRetried = named(lost.block) !== '' && named(lost.block) === named(lost.winner);
     return `Node ${node} ${lost.isReplaced ? 'replaces' : 'drops'} its block in slot ${count(lost.slot)}${named(lost.block)}${
       lost.winner ? ` with the leader's${named(lost.winner)}` : ''}: the new leader adopted a log without it, so it was never decided. `
-      + (isRetried ? 'The write itself is not lost: it was sent again, and the leader put it into a new block.'
+      + (lost.retriedIn ? `The write itself is not lost: it was sent again, and its request ID is in the decided block of slot ${count(lost.retriedIn)}.`
         : 'That breaks no promise, because a client gets an acknowledgement only for a decided block.');
   }
   const receivers = (test) => [...new Set(messages.filter(test).map(({ to }) => to))].sort();

@@ -15,15 +15,22 @@ export class Story {
 
   constructor(cluster) {
     this.cluster = cluster;
-    const { told = [], roles } = JSON.parse(sessionStorage.getItem('story') ?? '{}');
+    const { told = [], roles, lanes = [] } = JSON.parse(sessionStorage.getItem('story') ?? '{}');
     sessionStorage.removeItem('story');
     told.forEach((event) => this.tell(...event));
     this.savedRoles = roles;
+    cluster.recording.resume(lanes);
   }
 
-  /** For the same page, when it is loaded again. */
+  /** Keeps the list and the recording for the same page, when it is loaded again. */
   save() {
-    sessionStorage.setItem('story', JSON.stringify({ told: this.told, roles: this.before ? rolesOf(this.before) : undefined }));
+    const story = { told: this.told, roles: this.before ? rolesOf(this.before) : undefined };
+    try {
+      sessionStorage.setItem('story', JSON.stringify({ ...story, lanes: [...this.cluster.recording.lanes] }));
+    } catch {
+      this.tell('The earlier steps of the timeline are lost.', 'They did not fit into the browser\'s storage while the page was loaded again.', 'bad');
+      sessionStorage.setItem('story', JSON.stringify({ ...story, told: this.told }));
+    }
   }
 
   tell(text, why = '', kind = '', time = Date.now()) {

@@ -4,7 +4,7 @@ import { CLIENT } from './clients.js';
 import { $, clock, duration, h, put, rem, svg } from './dom.js';
 import { stateAt } from './replay.js';
 import { Scene } from './scene.js';
-import { FLIGHT, LANDMARKS, landmarkIn, stepsOf } from './steps.js';
+import { FLIGHT, LANDMARKS, landmarksIn, stepsOf } from './steps.js';
 
 const PLAY_MS = 2000;
 // The drawing scales with the text: one rem has this many of its units. page.css has TOP and LANE in rem.
@@ -12,9 +12,9 @@ const UNITS_PER_REM = 14;
 const [TOP, LANE, MARK] = [14, 26.25, 18];
 
 export class Timeline {
-  /** `source` has `recording`, `blocks`, `ids` and `voterCount`. `onStep` gets each step's scene and time, or null for the present. */
+  /** `source` has `recording` and `ids`. `onStep` gets each step's scene and time, or null for the present. */
   constructor(source, onStep) {
-    Object.assign(this, { source, onStep, steps: [], at: -1, paused: false, player: null });
+    Object.assign(this, { source, onStep, steps: [], at: -1, paused: false, player: null, restsUntil: 0 });
     $('back').onclick = () => this.go(this.at - 1);
     $('next').onclick = () => this.go(this.at + 1);
     $('play').onclick = () => (this.player ? this.go(this.at) : this.play());
@@ -33,16 +33,28 @@ export class Timeline {
 
   /** Takes what was recorded since the last call. A paused timeline stands still, but can jump to the new steps. */
   load() {
-    const { recording, blocks, voterCount, ids } = this.source;
-    const version = [recording.added, recording.undecided.size, blocks.size, ids].join();
+    const { recording, ids } = this.source;
+    const version = [recording.added, ids].join();
     if (version !== this.version) {
       this.version = version;
-      this.newest = stepsOf(recording.ordered(), { voters: voterCount, chain: new Map(blocks), undecided: recording.undecided });
-      [...$('landmarks').children].forEach((button) => { button.hidden = landmarkIn(this.newest.steps, button.dataset.does) < 0; });
+      this.newest = stepsOf(recording.ordered());
+      for (const button of $('landmarks').children) {
+        const { length } = landmarksIn(this.newest.steps, button.dataset.does);
+        Object.assign(button, { hidden: length === 0, textContent: button.dataset.does + (length > 1 ? ` ×${length}` : '') });
+      }
     }
     if (!this.paused && this.steps !== this.newest.steps) {
       this.draw(this.newest);
       this.show(this.steps.length - 1);
+    }
+  }
+
+  /** Like load, but a long recording is redrawn less often, so that the page stays responsive. */
+  refresh() {
+    const began = Date.now();
+    if (began >= this.restsUntil) {
+      this.load();
+      this.restsUntil = began + 5 * (Date.now() - began);
     }
   }
 
@@ -54,9 +66,16 @@ export class Timeline {
     this.show(this.steps.length - 1);
   }
 
+  /** Goes to the last such step, or from such a step to the one before it. */
   jump(name) {
-    this.draw(this.newest);
-    this.go(landmarkIn(this.steps, name));
+    const rank = this.paused ? landmarksIn(this.steps, name).indexOf(this.at) : -1;
+    this.paused = true;
+    this.load();
+    if (this.steps !== this.newest.steps) {
+      this.draw(this.newest);
+    }
+    const found = landmarksIn(this.steps, name);
+    this.go(found[rank - 1] ?? found.at(-1) ?? Infinity);
     // The steps that explain the fate of a write come before it.
     const { end, survived, lost } = this.steps[this.at];
     $('lanes').scrollLeft = end * rem() / UNITS_PER_REM - $('lanes').clientWidth * (survived || lost ? 0.85 : 0.5);
@@ -64,13 +83,16 @@ export class Timeline {
 
   go(index) {
     this.stop();
+    if (!this.paused) {
+      this.load();
+    }
     this.paused = this.steps.length > 0;
     this.show(Math.min(Math.max(index, 0), this.steps.length - 1));
   }
 
   /** From the last step, it plays the last crash again, beginning with the write that was under way. */
   play() {
-    const crash = landmarkIn(this.steps, 'Crash');
+    const crash = landmarksIn(this.steps, 'Crash').at(-1) ?? -1;
     const request = this.steps.findLastIndex(({ verb }, i) => verb === 'Request' && i < crash);
     const isOpen = request >= 0 && this.steps.some(({ cause }) => cause === this.steps[crash]);
     this.go(this.at < this.steps.length - 1 ? this.at + 1 : isOpen ? request : crash);
@@ -86,17 +108,17 @@ export class Timeline {
     $('play').textContent = 'Play';
   }
 
-  draw({ steps, events, origins, pauses, width }) {
+  draw({ steps, events, facts, pauses, width }) {
     const ids = [...new Set([...this.source.ids, ...steps.flatMap(({ node, messages }) => [node, ...messages.map(({ to }) => to)])])].filter((id) => id !== CLIENT).sort();
     const lanes = [CLIENT, ...ids];
     const y = (id) => TOP + LANE * (lanes.indexOf(id) + 0.5);
     const height = TOP + LANE * lanes.length;
-    Object.assign(this, { steps, events, context: { ids, origins, voters: this.source.voterCount } });
+    Object.assign(this, { steps, events, context: { ids, facts } });
     this.arrows = steps.map((step) => svg('g', { class: step.style }, bundled(step.messages).map((message) => arrow(message, y))));
     this.marks = steps.map(({ node, x, end, style, label, to }, i) => svg('g', { class: `step ${style}`, 'data-node': node, onclick: () => this.go(i) },
       svg('rect', { x, y: y(node) - MARK / 2, width: end - x, height: MARK, rx: to ? MARK / 2 : 2 }),
       svg('text', { x: (x + end) / 2, y: y(node) + 4 }, label)));
-    const outages = steps.filter(LANDMARKS.Crash).map(({ node, end }) => svg('line', {
+    const outages = steps.filter(({ style }) => style === 'crash').map(({ node, end }) => svg('line', {
       class: 'outage', x1: end, x2: steps.find((step) => step.node === node && step.x > end)?.x ?? '100%', y1: y(node), y2: y(node) }));
     put($('names'), lanes.map((id) => h('li', {}, id === CLIENT ? 'client' : `node ${id}`)));
     put($('lanes'), svg('svg', { width: `${width / UNITS_PER_REM}rem`, height: `${height / UNITS_PER_REM}rem`, viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: 'xMinYMin', 'aria-hidden': 'true' },

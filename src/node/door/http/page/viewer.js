@@ -5,26 +5,26 @@ import { Disks } from './disks.js';
 import { showHeadline } from './headline.js';
 import { Recording } from './recording.js';
 import { Ring } from './ring.js';
-import { isRecorded, landmarkIn } from './steps.js';
+import { isRecorded, landmarksIn } from './steps.js';
 import { Timeline } from './timeline.js';
 
 const EARLIER_STEPS = 12;
 
-function view({ name, ids, voters, blocks, undecided, events }) {
+function view({ name, ids, events }) {
   const recording = new Recording(isRecorded, Infinity);
-  recording.load(events, undecided);
+  recording.load(events);
 
   document.body.classList.add('recorded');
-  document.querySelectorAll('[data-live]').forEach((element) => element.remove());
   $('name').textContent = name;
   $('story-title').textContent = 'Earlier steps';
   $('events').removeAttribute('aria-live');
-  const first = events.length > 0 ? ` from ${new Date(events[0].time / 1000).toLocaleString('en-GB')}` : '';
-  $('hint').textContent = `This is a recording${first}. The file contains keys and values.`;
+  const end = recording.latest > 0 ? ` from ${new Date(recording.latest / 1000).toLocaleString('en-GB')}` : '';
+  $('hint').textContent = `This is a recording${end}. It contains keys and values, but only those in the client's lane.${
+    events.some(({ verb }) => verb === 'omitted') ? ' It was full, so some events are omitted.' : ''}`;
   showHeadline({ kind: 'busy', words: 'Nothing happened during this recording.', reason: '' });
 
   const [ring, disks] = [new Ring({}), new Disks()];
-  const timeline = new Timeline({ recording, ids, voterCount: voters, blocks: new Map(blocks.map((block) => [block.slot, block])) }, (scene) => {
+  const timeline = new Timeline({ recording, ids }, (scene) => {
     showHeadline(scene.headline(), true);
     ring.update(scene);
     disks.update(scene);
@@ -32,7 +32,7 @@ function view({ name, ids, voters, blocks, undecided, events }) {
       .map(({ sentence }, i) => h('li', {}, h('time', {}, `step ${timeline.at - i}`), h('span', {}, sentence))));
   });
   timeline.load();
-  timeline.go(landmarkIn(timeline.steps, 'Crash'));
+  timeline.go(landmarksIn(timeline.steps, 'Crash').at(-1) ?? 0);
 }
 
 view(JSON.parse($('data').textContent));

@@ -1,0 +1,46 @@
+// What a whole recording shows about requests and blocks. Pure. A request is identified by its ID, and a block by its hash.
+
+const HASH_DIGITS = 12;
+export const hashOf = ({ hash }) => hash.slice(0, HASH_DIGITS);
+
+export class Facts {
+  requests = new Map();  // by ID
+  blocks = new Map();  // by hash
+  chain = new Map();  // the hash of the decided block, by slot
+  decided = new Set();  // hashes
+  unchanged = new Set();  // the IDs of the requests that changed no key
+  firstDisks = new Map();  // by node: its disk while it was down before its first event
+
+  constructor(events) {
+    for (const { verb, id, request, outcome, slot, decided, blocks = [] } of events) {
+      if (request) {
+        this.requests.set(id, request);
+      }
+      // A transaction with `may_put` writes nothing in its else branch.
+      if (outcome === 'not_found' || (outcome === 'condition_failed' && this.requests.get(id)?.may_put)) {
+        this.unchanged.add(id);
+      }
+      for (const block of blocks.filter(({ hash }) => hash)) {
+        const hash = hashOf(block);
+        this.blocks.set(hash, { ids: [], ...this.blocks.get(hash), ...block, hash });
+        if (block.slot <= (verb === 'decided' ? slot : decided)) {
+          this.chain.set(block.slot, hash);
+          this.decided.add(hash);
+        }
+        if (verb === 'unchanged') {
+          block.ids.forEach((each) => this.unchanged.add(each));
+        }
+      }
+    }
+  }
+
+  /** Returns a summary of the block. It has `requests` only if the first request is recorded, or is the cluster's own. */
+  blockOf(hash) {
+    const block = this.blocks.get(hash);
+    const first = block?.op ? { op: block.op, key: '""' } : this.requests.get(block?.ids[0]);
+    return block && { ...block, requests: first && [first], unchanged: this.unchanged.has(block.ids[0]) };
+  }
+
+  /** Returns the slot of a decided block with this request, if the recording shows one. */
+  slotOf(id) { return [...this.decided].map((hash) => this.blocks.get(hash)).find(({ ids }) => ids.includes(id))?.slot; }
+}
