@@ -117,7 +117,7 @@ class Lecture(InBrowser):
         self.add()
         self.kill(2)
         steps = self.end()
-        self.assertRegex(timeline_test.sentences_of(steps, f"({lost}) with"), "That breaks no promise")
+        self.assertRegex(timeline_test.sentences_of(steps, f"({lost})"), timeline_test.FATES)
 
         browser = self.page.browser
         self.assertNotRegex(self.recorder.file.read_text("utf-8"), r"<form|<dialog|id=\"(save|keys|faults)\"|#blocks li|Looking for")

@@ -10,6 +10,7 @@ import random
 import re
 import subprocess
 import tempfile
+import time
 import unittest
 
 from harness.cluster import (COMMAND_TIMEOUT, PATIENCE, PROGRAM, NotServed, clean_environment,
@@ -31,8 +32,13 @@ class Walk(unittest.TestCase):
     def begin(self, size=3, down=()):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="cairn-walk-")))
         self.config = self.folder / "cluster.toml"
-        started = self.cairn("dev", str(self.folder), "--nodes", str(size), "--background", "--json")
-        self.addCleanup(self.cairn, "dev", "stop")
+        log = self.folder / "dev.out"
+        dev = self.enterContext(subprocess.Popen(
+            [PROGRAM, "dev", self.folder, "--nodes", str(size), "--free-ports"], stdin=subprocess.PIPE,
+            stdout=self.enterContext(log.open("wb")), stderr=subprocess.STDOUT, env=clean_environment(),
+            preexec_fn=die_with_the_tests))
+        self.addCleanup(dev.terminate)
+        url = wait_until("the page is served", lambda: re.search(r"The page is at (\S+/)", log.read_text("utf-8")))[1]
         self.voters, self.down, self.paused, self.cuts = set(range(1, size + 1)), set(), set(), set()
         self.results = {}  # what the client got, by the write's label
         self.moments = {}  # what the write's first step must show, by its label
@@ -45,7 +51,7 @@ class Walk(unittest.TestCase):
             self.cairn("dev", "kill", str(node))
             self.down.add(node)
         self.page = self.open_page()
-        self.page.open(started.json["page"])
+        self.page.open(url)
         self.recorder = Recorder(self, self.config)
         self.agree()
         self.first = self.write()
@@ -122,10 +128,12 @@ class Walk(unittest.TestCase):
         moment = self.moment()
 
         def agrees():
-            status, step = self.status(), self.page.last_step()
+            time.sleep(0.2)  # The nodes report four times a second.
+            step = self.page.last_step()
             try:
                 self.assertIsNotNone(step)
                 self.check_moment(step, moment)
+                status = self.status()
                 self.assertEqual({each["id"] for each in status["members"] if each["role"] == "voter"}, self.voters)
                 for report in status["nodes"]:
                     if report["id"] in self.voters - self.down:

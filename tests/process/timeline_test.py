@@ -3,6 +3,9 @@ action and on the whole recording. tests/acceptance/timeline.py runs these and l
 
 from harness import walk
 
+# On a busy machine, the delayed Accept of a write that should be lost may leave before the crash.
+FATES = "That breaks no promise|survived|acknowledges"
+
 
 def sentences_of(steps, text=""):
     return "\n".join(step["sentence"] for step in steps if text in step["sentence"])
@@ -29,8 +32,7 @@ class TimelineOfALostWrite(walk.Walk):
         self.write()
         self.heal()
         steps = self.end()
-        # On a busy machine the delayed Accept may leave before the crash.
-        self.assertRegex(sentences_of(steps, f"({lost})"), "That breaks no promise|survived|acknowledges")
+        self.assertRegex(sentences_of(steps, f"({lost})"), FATES)
 
 
 class TimelineOfFaults(walk.Walk):

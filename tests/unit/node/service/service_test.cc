@@ -116,7 +116,9 @@ class ServiceTest : public ::testing::Test {
       replica::DefaultOptions(1, memory_.directory.identity().incarnation, {1}, 1),
       memory_.recovered, memory_.machine.get(), now_};
   ScriptedDoor door_;
-  Service service_{&door_, &replica_, &memory_, "test", {}};
+  Trace trace_{&replica_, &memory_, [](NodeId) { return false; },
+               [] { return api::StatusReport{}; }, now_};
+  Service service_{&door_, &replica_, &memory_, &trace_, "test", {}};
   std::shared_ptr<const api::Caller> caller_;
   Slot answer_ahead_ = 0;  // is added to the slot of the next answer
   std::uint64_t last_id_ = 0;

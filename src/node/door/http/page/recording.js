@@ -121,10 +121,11 @@ export class Recording {
   }
 }
 
-/** Adds the replay to a start, and removes a silence that the node's next event disproves. */
+/** Completes a start by the node's first state and by its replay, and removes a silence that the node's next event disproves. */
 function expand(event, next) {
   if (event.verb === 'start') {
-    event.blocks = next?.disk && next.disk.tip === event.tip && next.disk.accepted === event.accepted ? next.blocks : [];
+    const { blocks, role } = next?.disk && next.disk.tip === event.tip && next.disk.accepted === event.accepted ? next : {};
+    Object.assign(event, { blocks, role });
     return event.replayed > 0 ? [event, { ...event, verb: 'replay' }] : [event];
   }
   const goesOn = next && !['start', 'directory', 'omitted'].includes(next.verb) && next.time - event.time < STALL_US;

@@ -101,7 +101,7 @@ function changeOf(before, event) {
       return { up: false, disk, decided: disk?.decided ?? before.decided, isStale: verb === 'silent' && !isFound };
     }
     case 'start':
-      return { ...UNKNOWN, up: true, links: {}, table: before.table, disk: event.tip === undefined ? null : diskOf(event, event.blocks), decided: event.decided ?? 0 };
+      return { ...UNKNOWN, up: true, role: event.role ?? null, links: {}, table: before.table, disk: event.tip === undefined ? null : diskOf(event, event.blocks), decided: event.decided ?? 0 };
     case 'synced': {
       const older = [...before.disk?.hashes ?? []].filter(([slot]) => !event.isDropped && slot < event.written);
       return { up: true, isStale: false, decided: Math.max(before.decided, event.decided ?? 0),
