@@ -1,9 +1,9 @@
-"""Plays seeded random sequences of writes, failed conditions, cuts, crashes and changes of members, and checks
-each claim of the page's timeline in a browser. tests/harness/walk.py has the actions and the checks.
+"""Plays seeded random sequences of writes, failed conditions, cuts, crashes and changes of members,
+and checks each claim of the page's timeline in a browser. tests/harness/walk.py has the checks.
 
-    tests/acceptance/timeline.py                    part of scripts/acceptance.sh: three seeds and the fixed cases
-    tests/acceptance/timeline.py --seeds 1-10       only these seeds; also 7 or 3,5
-    tests/acceptance/timeline.py --length 20        actions in each sequence (default: 10)
+    tests/acceptance/timeline.py                three seeds and the fixed cases
+    tests/acceptance/timeline.py --seeds 1-10   only these seeds; also 7 or 3,5
+    tests/acceptance/timeline.py --length 20    actions in each sequence (default: 10)
 
 packages: chromium chromium-driver
 """
@@ -26,18 +26,25 @@ from webdriver import Browser  # noqa: E402
 READ = """
     const all = (selector, root = document) => [...root.querySelectorAll(selector)];
     const text = (selector) => document.querySelector(selector).textContent;
-    const press = (key) => document.querySelector('#lanes').dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true }));
-    const labels = (selector, pattern) => all(selector).map((each) => pattern.exec(each.getAttribute('aria-label')).slice(1));
+    const press = (key) => document.querySelector('#lanes')
+      .dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true }));
+    const labels = (selector, pattern) => all(selector)
+      .map((each) => pattern.exec(each.getAttribute('aria-label')).slice(1));
     const cell = ({ title, textContent, dataset }) => {
-      const [, state, label, unchanged, hash] = /: (\\w+)(?:, (?!hash |changed )([^,]*))?(, changed nothing)?(?:, hash (\\w+))?/.exec(title);
-      return [dataset.slot, { state, label: label ?? null, hash: hash ?? null, unchanged: Boolean(unchanged) && (!label || textContent === 'no change') }];
+      const [, state, label, unchanged, hash] =
+        /: (\\w+)(?:, (?!hash |changed )([^,]*))?(, changed nothing)?(?:, hash (\\w+))?/
+          .exec(title);
+      return [dataset.slot, { state, label: label ?? null, hash: hash ?? null,
+        unchanged: Boolean(unchanged) && (!label || textContent === 'no change') }];
     };
     const read = () => ({
-      sentence: text('#sentence'), kind: document.querySelector('#situation').className, words: text('#situation'), reason: text('#reason'),
+      sentence: text('#sentence'), kind: document.querySelector('#situation').className,
+      words: text('#situation'), reason: text('#reason'),
       badges: Object.fromEntries(labels('#stage .node', /Node (\\d): (.*)/)),
       cuts: labels('#stage .link.cut', /(\\d) and (\\d)/).map((ends) => ends.map(Number)),
       disks: Object.fromEntries(all('#grid [data-node]').map((row) => [row.dataset.node, {
-        ballots: all('td', row).slice(0, 2).map((each) => each.textContent), cells: Object.fromEntries(all('.cell', row).map(cell)) }])),
+        ballots: all('td', row).slice(0, 2).map((each) => each.textContent),
+        cells: Object.fromEntries(all('.cell', row).map(cell)) }])),
     });
     if (!document.querySelector('#lanes .step')) {
       return [];
@@ -120,14 +127,18 @@ class Lecture(InBrowser):
         self.assertRegex(timeline_test.sentences_of(steps, f"({lost})"), timeline_test.FATES)
 
         browser = self.page.browser
-        self.assertNotRegex(self.recorder.file.read_text("utf-8"), r"<form|<dialog|id=\"(save|keys|faults)\"|#blocks li|Looking for")
+        self.assertNotRegex(
+            self.recorder.file.read_text("utf-8"),
+            r"<form|<dialog|id=\"(save|keys|faults)\"|#blocks li|Looking for",
+        )
         browser.open(self.recorder.file.as_uri(), 390, 844)
         for words in ("crashes just after the sync", "stops answering"):
             browser.click("#landmarks [data-does=Crash]")
             self.assertIn(words, browser.text("#sentence"))
         browser.run("scrollTo(0, 0)")
-        self.assertEqual(browser.run("""return [...document.querySelectorAll('#situation, #grid, #next, #sentence')]
-            .filter((each) => each.getBoundingClientRect().bottom > innerHeight).map((each) => each.id)"""), [])
+        below = """return [...document.querySelectorAll('#situation, #grid, #next, #sentence')]
+            .filter((each) => each.getBoundingClientRect().bottom > innerHeight).length"""
+        self.assertEqual(browser.run(below), 0)
         self.assertLessEqual(browser.run("return document.documentElement.scrollWidth"), 390)
 
 
@@ -149,11 +160,15 @@ def seeds_in(text):
 
 
 if __name__ == "__main__":
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawTextHelpFormatter
+    )
     parser.add_argument("--seeds", type=seeds_in)
     parser.add_argument("--length", type=int, default=10)
     options = parser.parse_args()
     suite = unittest.TestSuite(Seeds(seed, options.length) for seed in options.seeds or (1, 2, 3))
     if not options.seeds:
-        suite.addTests(map(unittest.defaultTestLoader.loadTestsFromTestCase, (Writes, Faults, Lecture)))
+        suite.addTests(
+            map(unittest.defaultTestLoader.loadTestsFromTestCase, (Writes, Faults, Lecture))
+        )
     sys.exit(not unittest.TextTestRunner(verbosity=2).run(suite).wasSuccessful())

@@ -1,7 +1,8 @@
-"""The page's timeline without a browser: Node.js runs the page's own modules (process/page_replay.mjs).
+"""The page's timeline without a browser: Node.js runs its modules (process/page_replay.mjs).
 
-A step is a dict: `sentence`; the headline's `kind`, `words` and `reason`; the ring's `badges` by node, and its `cuts`;
-and `disks` by node, each with two `ballots` and with `cells` by slot. acceptance/timeline.py reads the same from a browser."""
+A step is a dict: `sentence`; the headline's `kind`, `words` and `reason`; the ring's `badges` by
+node, and its `cuts`; and `disks` by node, each with two `ballots` and with `cells` by slot.
+acceptance/timeline.py reads the same from a browser."""
 
 import json
 import pathlib
@@ -28,9 +29,16 @@ class HeadlessPage:
         self.folder = shutil.copytree(PAGE, directory / "page")
         shutil.copy(TESTS / "process/page_replay.mjs", self.folder)
         (self.folder / "package.json").write_text('{"type": "module"}')
-        self.process = test.enterContext(subprocess.Popen(
-            [require("node"), "page_replay.mjs"], cwd=self.folder, stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE, encoding="utf-8", preexec_fn=die_with_the_tests))
+        self.process = test.enterContext(
+            subprocess.Popen(
+                [require("node"), "page_replay.mjs"],
+                cwd=self.folder,
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                encoding="utf-8",
+                preexec_fn=die_with_the_tests,
+            )
+        )
 
     def ask(self, *command):
         print(json.dumps(command), file=self.process.stdin, flush=True)
@@ -66,8 +74,12 @@ class Recorder:
         with self.log.open("wb") as output:
             self.process = subprocess.Popen(
                 [PROGRAM, "trace", "--html", self.file, "--timeout", "60", *words],
-                stdin=subprocess.DEVNULL, stdout=output, stderr=output,
-                env=clean_environment(CAIRN_CONFIG=config), preexec_fn=die_with_the_tests)
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+                env=clean_environment(CAIRN_CONFIG=config),
+                preexec_fn=die_with_the_tests,
+            )
         test.addCleanup(self.process.wait)
         test.addCleanup(self.process.kill)
         self.logs("watching")

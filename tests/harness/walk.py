@@ -1,5 +1,6 @@
-"""Plays writes and faults on `cairn dev`, and checks each claim of the page's timeline against the clients' results,
-`cairn status`, `cairn inspect` and the chain. The live page, Save and `cairn trace --html` must give the same steps."""
+"""Plays writes and faults on `cairn dev`, and checks each claim of the page's timeline against the
+clients' results, `cairn status`, `cairn inspect` and the chain. The live page, Save and
+`cairn trace --html` must give the same steps."""
 
 import base64
 import http.client
@@ -13,33 +14,65 @@ import tempfile
 import time
 import unittest
 
-from harness.cluster import (COMMAND_TIMEOUT, PATIENCE, PROGRAM, NotServed, clean_environment,
-                             die_with_the_tests, run_cairn, wait_until)
+from harness.cluster import (
+    COMMAND_TIMEOUT,
+    PATIENCE,
+    PROGRAM,
+    NotServed,
+    clean_environment,
+    die_with_the_tests,
+    run_cairn,
+    wait_until,
+)
 from harness.page import HeadlessPage, Recorder, scripts_in
 
 # All values begin alike, so that no label that is cut short identifies a write.
 PREFIX = "the-first-39-characters-are-all-the-same-"
 PORTS = ("native", "console", "http", "etcd")
-LIVE_BADGES = {"leader", "follower", "no leader", "no majority", "cut off", "candidate", "old leader"}
+LIVE_BADGES = {
+    "leader",
+    "follower",
+    "no leader",
+    "no majority",
+    "cut off",
+    "candidate",
+    "old leader",
+}
 
 
 class Walk(unittest.TestCase):
-    """Call begin, then actions, then end. Each action waits until the page's last step shows the cluster's state."""
+    """Call begin, then actions, then end. Each action waits until the page shows its effect."""
 
     def open_page(self):
         return HeadlessPage(self, self.folder)
 
     def begin(self, size=3, down=()):
-        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="cairn-walk-")))
+        self.folder = pathlib.Path(
+            self.enterContext(tempfile.TemporaryDirectory(prefix="cairn-walk-"))
+        )
         self.config = self.folder / "cluster.toml"
         log = self.folder / "dev.out"
-        dev = self.enterContext(subprocess.Popen(
-            [PROGRAM, "dev", self.folder, "--nodes", str(size), "--free-ports"], stdin=subprocess.PIPE,
-            stdout=self.enterContext(log.open("wb")), stderr=subprocess.STDOUT, env=clean_environment(),
-            preexec_fn=die_with_the_tests))
+        dev = self.enterContext(
+            subprocess.Popen(
+                [PROGRAM, "dev", self.folder, "--nodes", str(size), "--free-ports"],
+                stdin=subprocess.PIPE,
+                stdout=self.enterContext(log.open("wb")),
+                stderr=subprocess.STDOUT,
+                env=clean_environment(),
+                preexec_fn=die_with_the_tests,
+            )
+        )
         self.addCleanup(dev.terminate)
-        url = wait_until("the page is served", lambda: re.search(r"The page is at (\S+/)", log.read_text("utf-8")))[1]
-        self.voters, self.down, self.paused, self.cuts = set(range(1, size + 1)), set(), set(), set()
+        url = wait_until(
+            "the page is served",
+            lambda: re.search(r"The page is at (\S+/)", log.read_text("utf-8")),
+        )[1]
+        self.voters, self.down, self.paused, self.cuts = (
+            set(range(1, size + 1)),
+            set(),
+            set(),
+            set(),
+        )
         self.results = {}  # what the client got, by the write's label
         self.moments = {}  # what the write's first step must show, by its label
         self.ends = []  # the processes that have ended, in order
@@ -57,7 +90,9 @@ class Walk(unittest.TestCase):
         self.first = self.write()
 
     def attempt(self, *words, **options):
-        environment = clean_environment(CAIRN_CONFIG=self.config, CAIRN_TIMEOUT=str(COMMAND_TIMEOUT))
+        environment = clean_environment(
+            CAIRN_CONFIG=self.config, CAIRN_TIMEOUT=str(COMMAND_TIMEOUT)
+        )
         return run_cairn(*map(str, words), environment=environment, **options)
 
     def cairn(self, *words, **options):
@@ -73,8 +108,10 @@ class Walk(unittest.TestCase):
 
     @property
     def has_majority(self):
-        return any(sum(tuple(sorted((a, b))) not in self.cuts for b in self.active) > len(self.voters) // 2
-                   for a in self.active)
+        return any(
+            sum(tuple(sorted((a, b))) not in self.cuts for b in self.active) > len(self.voters) // 2
+            for a in self.active
+        )
 
     @property
     def is_healthy(self):
@@ -87,12 +124,21 @@ class Walk(unittest.TestCase):
         return wait_until("a node leads", lambda: self.status()["leader"])
 
     def inspect(self, node):
-        return wait_until(f"node {node} has ended", lambda: (
-            done := self.attempt("inspect", self.folder / f"node{node}", "--json")).code == 0 and done.json)
+        return wait_until(
+            f"node {node} has ended",
+            lambda: (done := self.attempt("inspect", self.folder / f"node{node}", "--json")).code
+            == 0
+            and done.json,
+        )
 
     def moment(self):
-        return {"voters": set(self.voters), "paused": set(self.paused), "cuts": set(self.cuts),
-                "has_majority": self.has_majority, "stored": {node: self.inspect(node) for node in self.down}}
+        return {
+            "voters": set(self.voters),
+            "paused": set(self.paused),
+            "cuts": set(self.cuts),
+            "has_majority": self.has_majority,
+            "stored": {node: self.inspect(node) for node in self.down},
+        }
 
     def check_moment(self, step, moment):
         """Checks what only the test's own actions can change."""
@@ -100,10 +146,21 @@ class Walk(unittest.TestCase):
         badges = {int(node): word for node, word in step["badges"].items()}
         self.assertEqual({node for node, word in badges.items() if word != "removed"}, voters)
         for node in voters:
-            self.assertIn(badges[node], {"down"} if node in stored else {"paused"} if node in moment["paused"] else LIVE_BADGES)
+            self.assertIn(
+                badges[node],
+                {"down"}
+                if node in stored
+                else {"paused"}
+                if node in moment["paused"]
+                else LIVE_BADGES,
+            )
         self.assertEqual({tuple(cut) for cut in step["cuts"]}, moment["cuts"])
         self.assertIn(f"A majority is {len(voters) // 2 + 1} of {len(voters)}.", step["reason"])
-        self.assertEqual(step["words"].startswith("There is no majority"), not moment["has_majority"], step["words"])
+        self.assertEqual(
+            step["words"].startswith("There is no majority"),
+            not moment["has_majority"],
+            step["words"],
+        )
         self.assertEqual(step["kind"] == "bad", not moment["has_majority"])
         if stored or moment["paused"] or moment["cuts"]:
             self.assertNotEqual(step["kind"], "good")
@@ -112,19 +169,27 @@ class Walk(unittest.TestCase):
             blocks = {block["slot"]: block for block in disk["blocks"]}
             for slot, cell in step["disks"][str(node)]["cells"].items():
                 if block := blocks.get(int(slot)):
-                    self.assertEqual(cell["state"], "decided" if block["decided"] else "accepted", (node, slot))
+                    self.assertEqual(
+                        cell["state"], "decided" if block["decided"] else "accepted", (node, slot)
+                    )
                     self.assertTrue(block["hash"].startswith(cell["hash"] or ""), (node, slot))
 
     def check_disk(self, step, node, facts):
         disk = step["disks"][str(node)]
-        self.assertEqual(disk["ballots"], [facts["promised"] or "–", facts["accepted"] or "–"], node)
+        self.assertEqual(
+            disk["ballots"], [facts["promised"] or "–", facts["accepted"] or "–"], node
+        )
         for slot, cell in disk["cells"].items():
-            self.assertIn(cell["state"], ("empty",) if int(slot) > facts["tip"] else ("accepted", "decided"), (node, slot))
+            self.assertIn(
+                cell["state"],
+                ("empty",) if int(slot) > facts["tip"] else ("accepted", "decided"),
+                (node, slot),
+            )
             if int(slot) == facts["tip"]:
                 self.assertEqual(cell["hash"], facts["tip_hash"][:12], (node, slot))
 
     def agree(self):
-        """Waits until the last step shows the whole state that `cairn status` and `cairn inspect` report."""
+        """Waits until the last step shows what `cairn status` and `cairn inspect` report."""
         moment = self.moment()
 
         def agrees():
@@ -134,18 +199,26 @@ class Walk(unittest.TestCase):
                 self.assertIsNotNone(step)
                 self.check_moment(step, moment)
                 status = self.status()
-                self.assertEqual({each["id"] for each in status["members"] if each["role"] == "voter"}, self.voters)
+                self.assertEqual(
+                    {each["id"] for each in status["members"] if each["role"] == "voter"},
+                    self.voters,
+                )
                 for report in status["nodes"]:
                     if report["id"] in self.voters - self.down:
                         self.assertTrue(report["reachable"])
                         self.check_disk(step, report["id"], report)
-                        self.assertEqual(step["badges"][str(report["id"])] == "leader", report["role"] == "leader")
+                        self.assertEqual(
+                            step["badges"][str(report["id"])] == "leader",
+                            report["role"] == "leader",
+                        )
                 self.assertEqual(bool(status["leader"]), self.has_majority)
                 if status["leader"]:
                     self.assertRegex(step["words"], f"^Node {status['leader']} leads")
                 if self.is_healthy:
                     self.assertEqual(step["kind"], "good")
-                    self.assertEqual(len({(each["tip"], each["decided"]) for each in status["nodes"]}), 1)
+                    self.assertEqual(
+                        len({(each["tip"], each["decided"]) for each in status["nodes"]}), 1
+                    )
             except AssertionError as error:
                 raise NotServed(f"{error}\n{step}") from None
             return True
@@ -157,23 +230,60 @@ class Walk(unittest.TestCase):
     def send(self, port, node, value, fails, seconds):
         """Returns the client's result: "ok", "failed" or "none", and the slot if it has one."""
         if port == "native":
-            words = ("cas", "owner", "nobody", value) if fails else ("put", "owner", value, "--node", node)
+            words = (
+                ("cas", "owner", "nobody", value)
+                if fails
+                else ("put", "owner", value, "--node", node)
+            )
             done = self.attempt(*words, "--timeout", seconds, "--json")
             return {0: "ok", 3: "failed", 4: "none", 5: "none"}[done.code], done.json["slot"]
         if port == "console":  # It stays connected after the write.
-            console = self.enterContext(subprocess.Popen(
-                [PROGRAM, "client", str(node), "--json", "--timeout", str(seconds)], stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, encoding="utf-8",
-                env=clean_environment(CAIRN_CONFIG=self.config), preexec_fn=die_with_the_tests))
-            print(f"cas owner nobody {value}" if fails else f"put owner {value}", file=console.stdin, flush=True)
+            console = self.enterContext(
+                subprocess.Popen(
+                    [PROGRAM, "client", str(node), "--json", "--timeout", str(seconds)],
+                    stdin=subprocess.PIPE,
+                    stdout=subprocess.PIPE,
+                    stderr=subprocess.DEVNULL,
+                    encoding="utf-8",
+                    env=clean_environment(CAIRN_CONFIG=self.config),
+                    preexec_fn=die_with_the_tests,
+                )
+            )
+            print(
+                f"cas owner nobody {value}" if fails else f"put owner {value}",
+                file=console.stdin,
+                flush=True,
+            )
             got = json.loads(console.stdout.readline())
-            return "ok" if got["ok"] else "failed" if got["error"] == "condition_failed" else "none", got["slot"]
+            return (
+                "ok" if got["ok"] else "failed" if got["error"] == "condition_failed" else "none",
+                got["slot"],
+            )
         [member] = [each for each in self.status()["members"] if each["id"] == node]
         key, encoded = (base64.b64encode(each.encode()).decode() for each in ("owner", value))
-        path, body = ("/put?key=owner" + "&revision=0" * fails, value) if port == "http" else ("/v3/kv/txn", json.dumps({
-            "compare": [{"key": key, "target": "VERSION", "result": "EQUAL" if fails else "GREATER", "version": 0}],
-            "success": [{"requestPut": {"key": key, "value": encoded}}]}))
-        connection = http.client.HTTPConnection("127.0.0.1", member[f"{port}_port"], timeout=seconds)
+        path, body = (
+            ("/put?key=owner" + "&revision=0" * fails, value)
+            if port == "http"
+            else (
+                "/v3/kv/txn",
+                json.dumps(
+                    {
+                        "compare": [
+                            {
+                                "key": key,
+                                "target": "VERSION",
+                                "result": "EQUAL" if fails else "GREATER",
+                                "version": 0,
+                            }
+                        ],
+                        "success": [{"requestPut": {"key": key, "value": encoded}}],
+                    }
+                ),
+            )
+        )
+        connection = http.client.HTTPConnection(
+            "127.0.0.1", member[f"{port}_port"], timeout=seconds
+        )
         try:
             connection.request("POST", path, body)
             reply = connection.getresponse()
@@ -184,10 +294,13 @@ class Walk(unittest.TestCase):
             connection.close()
         if reply.status not in (200, 412):
             return "none", None
-        return "ok" if reply.status == 200 and (port == "http" or got.get("succeeded")) else "failed", got.get("slot")
+        return "ok" if reply.status == 200 and (
+            port == "http" or got.get("succeeded")
+        ) else "failed", got.get("slot")
 
     def write(self, port="native", fails=False, node=None, is_blocked=False, then=None):
-        """Returns the write's label. A blocked write gets a short timeout. `then` runs after the client has returned."""
+        """Returns the write's label. A blocked write gets a short timeout. `then` runs after the
+        client has returned."""
         value = f"{PREFIX}{next(self.numbers)}"
         label = f"owner={value}"
         self.moments[label] = self.moment()
@@ -203,7 +316,10 @@ class Walk(unittest.TestCase):
         leader = self.leader()
 
         def release():
-            wait_until("the page shows the held votes", lambda: "writes wait" in self.page.last_step()["words"])
+            wait_until(
+                "the page shows the held votes",
+                lambda: "writes wait" in self.page.last_step()["words"],
+            )
             self.cairn("fault", "heal")
 
         for node in self.voters - {leader}:
@@ -211,7 +327,7 @@ class Walk(unittest.TestCase):
         return self.write(port, node=leader, is_blocked=True, then=release)
 
     def crash_in_a_write(self, when="after", loses=False, port="http"):
-        """`loses`: the block reaches only the leader's disk. The native client then retries at another node."""
+        """`loses`: the block reaches only the leader's disk. A native client then retries."""
         leader = self.leader()
 
         def cancel():  # On a busy machine another node may have taken over.
@@ -295,18 +411,35 @@ class Walk(unittest.TestCase):
             links = list(itertools.combinations(self.active, 2))
             actions = [(self.heal,)] * 3 * (not self.is_healthy)
             if len(self.active) > 1:
-                actions += [(self.cut, *dice.sample(links, dice.randint(1, len(links)))), (self.pause, node)]
+                actions += [
+                    (self.cut, *dice.sample(links, dice.randint(1, len(links)))),
+                    (self.pause, node),
+                ]
             # A cut ends with the process that has it, so processes end only while no link is cut.
             if len(self.active) > 1 and not self.cuts:
-                actions += [(self.fail_processes, *dice.sample(self.active, dice.randint(1, len(self.active) - 1))), (self.kill, node)]
+                actions += [
+                    (
+                        self.fail_processes,
+                        *dice.sample(self.active, dice.randint(1, len(self.active) - 1)),
+                    ),
+                    (self.kill, node),
+                ]
             if self.is_healthy:
-                actions += [(self.crash_in_a_write, dice.choice(("before", "after")), False, port), (self.wipe, node),
-                            (self.crash_in_a_write, "after", True, port), (self.write_without_votes, port),
-                            (self.remove, node) if len(self.voters) > 3 else (self.add,)]
+                actions += [
+                    (self.crash_in_a_write, dice.choice(("before", "after")), False, port),
+                    (self.wipe, node),
+                    (self.crash_in_a_write, "after", True, port),
+                    (self.write_without_votes, port),
+                    (self.remove, node) if len(self.voters) > 3 else (self.add,),
+                ]
             action, *arguments = dice.choice(actions)
             print(f"seed {seed}: {action.__name__}{tuple(arguments)}", flush=True)
             action(*arguments)
-            self.write(dice.choice(PORTS) if self.is_healthy else "native", dice.random() < 0.3, dice.choice(self.active))
+            self.write(
+                dice.choice(PORTS) if self.is_healthy else "native",
+                dice.random() < 0.3,
+                dice.choice(self.active),
+            )
         self.heal()
         return self.end()
 
@@ -326,29 +459,53 @@ class Walk(unittest.TestCase):
             self.check_same(steps, self.span(shown, last))
             sentences = "\n".join(step["sentence"] for step in shown)
             for value in re.findall(rf"{PREFIX}\d+|\w+-before-the-recording", scripts_in(file)[0]):
-                self.assertIn(f"={value})", sentences, "the file contains a value that no step shows")
+                self.assertIn(
+                    f"={value})", sentences, "the file contains a value that no step shows"
+                )
         return steps
 
     def span(self, steps, last):
-        begin, end = ([f"({label})" in step["sentence"] for step in steps].index(True) for label in (self.first, last))
-        return steps[begin:end + 1]
+        begin, end = (
+            [f"({label})" in step["sentence"] for step in steps].index(True)
+            for label in (self.first, last)
+        )
+        return steps[begin : end + 1]
 
     def check_same(self, steps, others):
         self.maxDiff = 4000
-        self.assertEqual([step["sentence"] for step in steps], [step["sentence"] for step in others])
+        self.assertEqual(
+            [step["sentence"] for step in steps], [step["sentence"] for step in others]
+        )
         for step, other in zip(steps, others):
             self.assertEqual({**step, "disks": None}, {**other, "disks": None})
             for node, disk in step["disks"].items():
                 twin = other["disks"][node]
                 self.assertEqual(disk["ballots"], twin["ballots"], step["sentence"])
-                # The grid's width depends on the page, and a page that was opened earlier knows older blocks.
+                # The grid's width depends on the page, and the live page knows older blocks.
                 for slot in disk["cells"].keys() & twin["cells"].keys():
-                    fields = ("state", "hash", "label", "unchanged") if PREFIX in str(disk["cells"][slot]) else ("state",)
-                    self.assertEqual(*([each["cells"][slot][field] for field in fields] for each in (disk, twin)), step["sentence"])
+                    fields = (
+                        ("state", "hash", "label", "unchanged")
+                        if PREFIX in str(disk["cells"][slot])
+                        else ("state",)
+                    )
+                    self.assertEqual(
+                        *(
+                            [each["cells"][slot][field] for field in fields]
+                            for each in (disk, twin)
+                        ),
+                        step["sentence"],
+                    )
 
     def check_writes(self, steps, chain):
         hashes = {block["slot"]: block["hash"][:12] for block in chain}
-        slots = {label: [block["slot"] for block in chain if f'"{label[6:]}"' in json.dumps(block["requests"])] for label in self.results}
+        slots = {
+            label: [
+                block["slot"]
+                for block in chain
+                if f'"{label[6:]}"' in json.dumps(block["requests"])
+            ]
+            for label in self.results
+        }
         for label, (result, slot) in list(self.results.items())[:-1]:
             about = [step for step in steps if f"({label})" in step["sentence"]]
             with self.subTest(label, result=result):
@@ -358,23 +515,44 @@ class Walk(unittest.TestCase):
                     self.assertRegex(about[0]["sentence"], "^The client sends a write")
                     self.check_moment(about[0], self.moments[label])
                 self.assertEqual("acknowledges the write" in claims, result == "ok", claims)
-                self.assertEqual(bool(re.search(r"answers the client .* changed nothing, because", claims)), result == "failed", claims)
-                for named in re.findall(r"(?:decided in slot|block of slot|^Slot) (\d+)", claims, re.M):
+                self.assertEqual(
+                    bool(re.search(r"answers the client .* changed nothing, because", claims)),
+                    result == "failed",
+                    claims,
+                )
+                for named in re.findall(
+                    r"(?:decided in slot|block of slot|^Slot) (\d+)", claims, re.M
+                ):
                     self.assertIn(int(named), slots[label], claims)
                 if slot and result != "none":
                     self.assertIn(f"decided in slot {slot}", claims)
         for step in steps:
-            if lost := re.search(rf"its block in slot (\d+) \((owner={PREFIX}\d+)\)", step["sentence"]):
-                self.assertEqual("not lost" in step["sentence"], bool(slots[lost[2]]), step["sentence"])
-            for slot, cell in (each for disk in step["disks"].values() for each in disk["cells"].items()):
+            if lost := re.search(
+                rf"its block in slot (\d+) \((owner={PREFIX}\d+)\)", step["sentence"]
+            ):
+                self.assertEqual(
+                    "not lost" in step["sentence"], bool(slots[lost[2]]), step["sentence"]
+                )
+            for slot, cell in (
+                each for disk in step["disks"].values() for each in disk["cells"].items()
+            ):
                 if cell["state"] == "decided" and cell["hash"]:
                     self.assertEqual(cell["hash"], hashes[int(slot)], step["sentence"])
                     if self.results.get(cell["label"], ("none",))[0] != "none":
                         self.assertIn(int(slot), slots[cell["label"]])
-                        self.assertEqual(cell["unchanged"], self.results[cell["label"]][0] == "failed", step["sentence"])
+                        self.assertEqual(
+                            cell["unchanged"],
+                            self.results[cell["label"]][0] == "failed",
+                            step["sentence"],
+                        )
 
     def check_ends(self, steps):
-        verbs = {"crashes": "crash", "is killed": "crash", "stops answering": "silence", "loses its disk": "wipe",
-                 "may have had events": "gap"}
+        verbs = {
+            "crashes": "crash",
+            "is killed": "crash",
+            "stops answering": "silence",
+            "loses its disk": "wipe",
+            "may have had events": "gap",
+        }
         found = (re.match(rf"Node (\d) ({'|'.join(verbs)})", step["sentence"]) for step in steps)
         self.assertEqual([(int(each[1]), verbs[each[2]]) for each in found if each], self.ends)

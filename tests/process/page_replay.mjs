@@ -51,8 +51,10 @@ const COMMANDS = {
   save: () => ({ name: cluster.name, ids: cluster.ids, events: cluster.recording.all() }),
 };
 
-for await (const line of readline.createInterface({ input: process.stdin })) {
-  const [command, argument] = JSON.parse(line);
-  console.log(JSON.stringify(await COMMANDS[command](argument)));
+async function serve() {
+  for await (const line of readline.createInterface({ input: process.stdin })) {
+    const [command, argument] = JSON.parse(line);
+    console.log(JSON.stringify(await COMMANDS[command](argument)));
+  }
 }
-process.exit();
+serve().then(() => process.exit());

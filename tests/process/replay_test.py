@@ -33,8 +33,13 @@ class Replay(ProcessTest):
         cluster.start(leader)
         self.recorder.logs(f"node {leader} answers")
         # The node can fetch all blocks from a follower before the new leader's ballot reaches it.
-        wait_until("all nodes have promised and accepted one ballot", lambda: len(
-            {node[field] for node in cluster.settle() for field in ("promised", "accepted")}) == 1)
+        wait_until(
+            "all nodes have promised and accepted one ballot",
+            lambda: len(
+                {node[field] for node in cluster.settle() for field in ("promised", "accepted")}
+            )
+            == 1,
+        )
         return leader, disk
 
     def check_crash(self, when, delay=0):
@@ -50,20 +55,36 @@ class Replay(ProcessTest):
             self.assertEqual(shown["ballots"], [disk["promised"], disk["accepted"]], text)
             for slot, cell in shown["cells"].items():
                 block = stored.get(int(slot))
-                self.assertEqual(cell["state"], "empty" if not block else
-                                 "decided" if block["decided"] else "accepted", cell)
+                self.assertEqual(
+                    cell["state"],
+                    "empty" if not block else "decided" if block["decided"] else "accepted",
+                    cell,
+                )
                 self.assertEqual(cell["hash"], block and block["hash"][:12], cell)
 
         lost = [block["slot"] for block in disk["blocks"] if chain[block["slot"]] != block["hash"]]
-        self.assertEqual([step["sentence"].split(" its block in slot ")[1].split(" with")[0] for step in steps
-                          if " its block in slot " in step["sentence"]], [f"{slot} (pay=100)" for slot in lost[:1]])
+        self.assertEqual(
+            [
+                step["sentence"].split(" its block in slot ")[1].split(" with")[0]
+                for step in steps
+                if " its block in slot " in step["sentence"]
+            ],
+            [f"{slot} (pay=100)" for slot in lost[:1]],
+        )
 
         for report in reports:
             shown = steps[-1]["disks"][str(report["id"])]
             self.assertEqual(steps[-1]["badges"][str(report["id"])], report["role"])
             self.assertEqual(shown["ballots"], [report["promised"], report["accepted"]])
-            self.assertEqual(shown["cells"][str(report["tip"])], {
-                "state": "decided", "hash": report["tip_hash"][:12], "label": "missed=1", "unchanged": False})
+            self.assertEqual(
+                shown["cells"][str(report["tip"])],
+                {
+                    "state": "decided",
+                    "hash": report["tip_hash"][:12],
+                    "label": "missed=1",
+                    "unchanged": False,
+                },
+            )
 
     def test_a_crash_after_the_sync(self):
         self.check_crash("after")
@@ -83,7 +104,9 @@ class Replay(ProcessTest):
         self.assertEqual(self.cluster.cairn("fault", "failProcess", str(leader)).code, 0)
         self.recorder.logs("no longer answers")
         self.cluster.stop()
-        labels = [cell["label"] or "" for cell in self.steps()[-1]["disks"][str(leader)]["cells"].values()]
+        labels = [
+            cell["label"] or "" for cell in self.steps()[-1]["disks"][str(leader)]["cells"].values()
+        ]
         self.assertIn('</script><!--=\\"RECORDING\\"\\u{202e}', labels)
         self.assertRegex("\n".join(labels), r'(?m)^big="(\\xff)+"... \(1048576 bytes\)$')
         self.assertLess(self.recorder.file.stat().st_size, 400_000)
@@ -102,8 +125,10 @@ class Replay(ProcessTest):
         steps = self.steps()
         self.assertNotRegex(self.recorder.file.read_text("utf-8"), "password|deleted-long-ago")
         cells = step_with(steps, "Node 3 stops answering")["disks"]["3"]["cells"]
-        self.assertEqual([cells[str(block["slot"])]["hash"] for block in disk["blocks"][1:]],
-                         [block["hash"][:12] for block in disk["blocks"][1:]])
+        self.assertEqual(
+            [cells[str(block["slot"])]["hash"] for block in disk["blocks"][1:]],
+            [block["hash"][:12] for block in disk["blocks"][1:]],
+        )
         self.assertEqual(cells[str(disk["tip"] + 1)]["state"], "empty")
 
     def test_a_key_with_prefixes_records_no_writes(self):
@@ -124,9 +149,11 @@ class Replay(ProcessTest):
     def test_mistakes_are_reported_before_the_recording(self):
         cluster = self.make_cluster(1).form()
         file = cluster.directory / "crash.html"
-        for words, message in ((["--html", str(file / "x")], "can't write"),
-                               (["--html", str(file), "peers"], "no KINDS"),
-                               (["--html", str(file), "--nodes", "2"], "no node 2")):
+        for words, message in (
+            (["--html", str(file / "x")], "can't write"),
+            (["--html", str(file), "peers"], "no KINDS"),
+            (["--html", str(file), "--nodes", "2"], "no node 2"),
+        ):
             done = cluster.cairn("trace", *words)
             self.assertEqual(done.code, 2, done)
             self.assertIn(message, str(done))

@@ -1,5 +1,6 @@
-"""The page's timeline shows what happened, and nothing else. harness/walk.py has the checks, which run after each
-action and on the whole recording. tests/acceptance/timeline.py runs these and longer random walks in a browser."""
+"""The page's timeline shows what happened, and nothing else. harness/walk.py has the checks, which
+run after each action and on the whole recording. tests/acceptance/timeline.py runs these cases and
+longer random walks in a browser."""
 
 from harness import walk
 
@@ -19,8 +20,13 @@ class TimelineOfWrites(walk.Walk):
         steps = self.end()
         for label in failed:
             self.assertEqual(self.results[label][0], "failed")
-            self.assertTrue(any(cell["label"] == label and cell["unchanged"]
-                                for step in steps for cell in step["disks"]["1"]["cells"].values()))
+            self.assertTrue(
+                any(
+                    cell["label"] == label and cell["unchanged"]
+                    for step in steps
+                    for cell in step["disks"]["1"]["cells"].values()
+                )
+            )
         for label in abandoned:
             self.assertIn("the client no longer waits", sentences_of(steps, f"({label})"))
 
@@ -48,8 +54,16 @@ class TimelineOfFaults(walk.Walk):
         self.heal()
         self.wipe(2)
         steps = self.end()
-        for text in ("Node 1 is paused", "Node 1 is resumed", " cut, in both", "restored", "a majority is 2 of 3",
-                     "Node 1 replays", "Node 5 replays", f"({refused})"):
+        for text in (
+            "Node 1 is paused",
+            "Node 1 is resumed",
+            " cut, in both",
+            "restored",
+            "a majority is 2 of 3",
+            "Node 1 replays",
+            "Node 5 replays",
+            f"({refused})",
+        ):
             self.assertIn(text, sentences_of(steps))
 
 

@@ -4,14 +4,13 @@ const HASH_DIGITS = 12;
 export const hashOf = ({ hash }) => hash.slice(0, HASH_DIGITS);
 
 export class Facts {
-  requests = new Map();  // by ID
-  blocks = new Map();  // by hash
-  chain = new Map();  // the hash of the decided block, by slot
-  decided = new Set();  // hashes
-  unchanged = new Set();  // the IDs of the requests that changed no key
-  firstDisks = new Map();  // by node: its disk while it was down before its first event
-
   constructor(events) {
+    this.requests = new Map();  // by ID
+    this.blocks = new Map();  // by hash
+    this.chain = new Map();  // the hash of the decided block, by slot
+    this.decided = new Set();  // hashes
+    this.unchanged = new Set();  // the IDs of the requests that changed no key
+    this.firstDisks = new Map();  // by node: its disk while it was down before its first event
     for (const { verb, id, request, outcome, slot, decided, blocks = [] } of events) {
       if (request) {
         this.requests.set(id, request);

@@ -27,12 +27,12 @@ export class Recording {
       Object.assign(lane, { started: start.time, number: 0 });
       this.add(node, { ...start, verb: 'start' });
     }
-    for (const { number, text, ...event } of events.filter((each) => each.number > lane.number)) {
+    for (const { number, ...event } of events.filter((each) => each.number > lane.number)) {
       if (number !== lane.number + 1) {
         this.add(node, { verb: 'gap', time: event.time });
       }
       lane.number = number;
-      this.add(node, event);
+      this.add(node, { ...event, text: undefined });
     }
     this.noteAlive(node);
   }
