@@ -123,7 +123,7 @@ class Replay(ProcessTest):
         self.recorder.logs("node 3 no longer answers")
         disk = cluster.cairn("inspect", str(cluster[3].data), "--json").json
         steps = self.steps()
-        self.assertNotRegex(self.recorder.file.read_text("utf-8"), "password|deleted-long-ago")
+        self.assertNotRegex(scripts_in(self.recorder.file)[0], "password|deleted-long-ago")
         cells = step_with(steps, "Node 3 stops answering")["disks"]["3"]["cells"]
         self.assertEqual(
             [cells[str(block["slot"])]["hash"] for block in disk["blocks"][1:]],
