@@ -20,7 +20,9 @@ sys.path[:0] = [str(HERE / "browser"), str(HERE.parent)]
 
 from harness.cluster import wait_until  # noqa: E402
 from page_case import SIZES, AtThePage  # noqa: E402
+from page_keys import KeysOfOneNode, KeysUnderFaults  # noqa: E402, F401
 from page_token import PageOfAClusterWithKeys  # noqa: E402, F401
+from page_tunnel import Tunnel  # noqa: E402, F401
 
 CLASSROOMS = [(1366, 650), (1280, 720), (1024, 768), (1920, 1080)]
 
@@ -401,6 +403,8 @@ class Viewer(AtThePage):
 
     def test_a_late_stream_marks_no_node_as_down(self):
         self.is_well()
+        self.browser.open(f"http://127.0.0.1:{self.ports[5]}/")  # A node's page has a stream for each node.
+        self.is_well()
         # From now on no event arrives. A node that stops is still noticed.
         self.browser.run("""const read = ReadableStreamDefaultReader.prototype.read;
             ReadableStreamDefaultReader.prototype.read = async function () {
@@ -467,7 +471,6 @@ class Upkeep(AtThePage):
     def test_a_node_comes_and_two_go(self):
         self.sees("all 5 nodes are up")
         self.press("Add a node")
-        # The node has a port that the page could not know, so the page is loaded again.
         wait_until("the page shows six nodes", lambda: self.shows("all 6 nodes are up"))
         self.happened("Node 6 votes[^]*4 of 6 voters[^]*You have opened this page")
         self.picture("grown")

@@ -207,13 +207,26 @@ class OtherUsers(ProcessTest):
         page = done.json["page"].rstrip("/").rsplit(":", 1)[1]
         self.assert_served(OWNER, cluster)
         for request in (["/kill?node=1", "-d", ""], ["/metrics", "-d", ""], ["/disk?node=1"],
-                        ["/"]):
+                        ["/"], ["/relay", "-d", ""], ["/", "-H", "Host: localhost:1"]):
             status, body = self.curl(OTHER, page, *request)
             self.assertEqual(status, 403, request)
             self.assert_names_the_ways_in(body)
         self.assert_refused(OTHER, cluster)
         self.assertEqual(self.curl(ROOT, page, "/")[0], 200)
         self.assertEqual(self.curl(OWNER, page, "/kill?node=1", "-d", "")[0], 200)
+
+    def test_dev_relays_nothing_for_other_users_after_insecure_is_removed(self):
+        cluster = self.cluster_of(OWNER, insecure=True)
+        done = self.cairn(OWNER, cluster, "dev", cluster.directory, "--background", "--json")
+        self.addCleanup(self.cairn, OWNER, cluster, "dev", "stop")
+        page = done.json["page"].rstrip("/").rsplit(":", 1)[1]
+        self.assertEqual(self.curl(OTHER, page, "/")[0], 200)
+        cluster.insecure = False
+        for text in (cluster.file_text(), "[invalid"):
+            cluster.config.write_text(text, "utf-8")
+            status, body = self.curl(OTHER, page, "/relay", "-d", "")
+            self.assertEqual((status, "restart `cairn dev`" in body), (403, True), body)
+        cluster.config.write_text(cluster.file_text(), "utf-8")
 
     def test_the_cluster_of_crashtest_serves_an_application_that_changes_its_user(self):
         put = [*as_user(OTHER), require("curl"), "-qsf", "--noproxy", "'*'", "-d", "v",

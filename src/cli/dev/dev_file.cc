@@ -143,26 +143,16 @@ Status RewriteDevFile(const config::Cluster& file, const std::string& cluster_ke
                           mode_t{0644});
 }
 
-config::Cluster WithPlannedNodes(config::Cluster file) {
-  const bool is_as_planned = std::ranges::all_of(file.nodes, [](const config::NodeAddress& node) {
-    return node.host == kDevHost && node.client_port == PlannedNode(node.id).client_port;
-  });
-  for (NodeId node = 1; is_as_planned && node <= kMaxNodes; ++node) {
-    if (std::ranges::count(file.nodes, node, &config::NodeAddress::id) == 0) {
-      file.nodes.push_back(PlannedNode(node));
-    }
-  }
-  std::ranges::sort(file.nodes, {}, &config::NodeAddress::id);
-  return file;
-}
-
 Result<config::NodeAddress> PlaceDevNode(const config::Cluster& file, NodeId node,
                                          HeldPorts* ports) {
-  const config::Cluster planned = WithPlannedNodes(file);
-  const config::NodeAddress* const place = planned.Find(node);
-  config::NodeAddress address = place == nullptr ? PlannedNode(node) : *place;
+  const bool is_as_planned = std::ranges::all_of(file.nodes, [](const config::NodeAddress& each) {
+    return each.host == kDevHost && each.client_port == PlannedNode(each.id).client_port;
+  });
+  const config::NodeAddress* const listed = file.Find(node);
+  config::NodeAddress address = listed == nullptr ? PlannedNode(node) : *listed;
   address.key.reset();
-  const Status chosen = place == nullptr ? ChooseFreePorts(&address, ports) : Status::Ok();
+  const Status chosen =
+      listed == nullptr && !is_as_planned ? ChooseFreePorts(&address, ports) : Status::Ok();
   return chosen.ok() ? Result<config::NodeAddress>(address) : chosen;
 }
 

@@ -30,10 +30,6 @@ Status ChooseFreePorts(config::NodeAddress* node, HeldPorts* ports);
 /// Replaces the file in one step by one with its settings, its clients and its nodes, and this key.
 [[nodiscard]] Status RewriteDevFile(const config::Cluster& file, const std::string& cluster_key);
 
-/// The file with each free id at the ports that a new file would give it. No node is added if the file has
-/// other ports than a new one.
-[[nodiscard]] config::Cluster WithPlannedNodes(config::Cluster file);
-
 /// Where that node is to run, without a key: as the file has it, or as planned, or else at free ports.
 [[nodiscard]] Result<config::NodeAddress> PlaceDevNode(const config::Cluster& file, NodeId node,
                                                        HeldPorts* ports);

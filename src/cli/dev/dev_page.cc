@@ -14,7 +14,6 @@
 #include <utility>
 
 #include "base/system/file.h"
-#include "cli/dev/dev_file.h"
 #include "config/listen.h"
 #include "core/chain/sha256.h"
 #include "node/door/http/page.h"
@@ -39,11 +38,7 @@ void ServeDevOrder(net::http::ExchangePtr exchange, const DevPage::FindOrder& fi
     net::http::Reply reply =
         done.ok() ? net::http::Reply{.body = text::Dump({{"message", done.value()}})}
                   : door::JsonError(400, CodeName(done.status().code()), done.status().message());
-    loop->Post([asked = std::move(exchange), reply = std::move(reply)] {
-      if (asked->open()) {
-        asked->Send(door::WithCors(asked->request(), reply));
-      }
-    });
+    loop->Post([asked = std::move(exchange), reply = std::move(reply)] { asked->Send(reply); });
   }).detach();
 }
 
@@ -56,12 +51,12 @@ net::http::Reply ServePage(const net::http::Request& request, const config::Clus
   if (file == nullptr) {
     return door::JsonError(404, "not_found", "nothing is served here");
   }
-  // A page that may ask the nodes to come need not be loaded again for them.
-  return door::PageReply(*file,
-                         door::OriginsOf(node::FactsOf(WithPlannedNodes(cluster), 0, port).sites));
+  // The page calls a node with TLS directly, because the relay would bypass the encryption.
+  return door::PageReply(*file, door::OriginsOf(node::FactsOf(cluster, 0, port).sites));
 }
 
-/// If the cluster has keys, only an admin may give orders and read disks.
+/// If the cluster has keys, only an admin may give orders and read disks. A node checks the token
+/// of a relayed request itself.
 door::TokenRule AskAdmins(const config::Cluster& cluster) {
   if (!cluster.has_keys()) {
     return {};
@@ -77,7 +72,8 @@ door::TokenRule AskAdmins(const config::Cluster& cluster) {
           },
           .is_open =
               [](const net::http::Request& request) {
-                return request.method != "POST" && request.path != "/disk";
+                return request.path == "/relay" ||
+                       (request.method != "POST" && request.path != "/disk");
               }};
 }
 
@@ -143,6 +139,7 @@ DevPage::DevPage(const DevSite* site, FindOrder find,
     : site_(site),
       find_(std::move(find)),
       tokens_(AskAdmins(site->cluster)),
+      file_(site->cluster),
       server_(&loop_, {.host = site->listen.empty() ? "127.0.0.1" : site->listen,
                        .port = site->port,
                        .serve = [this](const net::http::ExchangePtr& exchange) { Serve(exchange); },
@@ -153,28 +150,36 @@ DevPage::DevPage(const DevSite* site, FindOrder find,
 void DevPage::Serve(const net::http::ExchangePtr& exchange) {
   const net::http::Request& request = exchange->request();
   std::shared_ptr<const api::Caller> admin;
-  const Result<config::Cluster> read = config::LoadCluster(site_->cluster.path);
-  const config::Cluster& file = read.ok() ? read.value() : site_->cluster;
-  const door::HttpRealm realm{node::FactsOf(file, 0, site_->port).sites, site_->port};
-  if (auto reply = door::Intercept(request, realm, tokens_, &admin)) {
+  if (Result<config::Cluster> read = config::LoadCluster(site_->cluster.path); read.ok()) {
+    file_ = std::move(read).value();
+  }
+  if (auto reply = door::Intercept(request, {.sites = {}, .is_dev = true}, tokens_, &admin)) {
     exchange->Send(*std::move(reply));
+  } else if (config::HttpChecksUsers(file_, site_->listen) &&
+             !config::HttpChecksUsers(site_->cluster, site_->listen)) {
+    // This port still admits every local user, and the nodes trust whatever it relays.
+    exchange->Send(door::JsonError(
+        403, "denied", "the cluster file no longer admits other users: restart `cairn dev`"));
+  } else if (request.method == "POST" && request.path == "/relay") {
+    if (const Status relayed = relay_.Serve(exchange, file_); !relayed.ok()) {
+      exchange->Send(door::JsonError(400, "usage", relayed.message()));
+    }
   } else if (request.method == "POST") {
     ServeDevOrder(exchange, find_, &loop_);
   } else if (request.path == "/disk") {
-    ServeDisk(exchange, file);
+    ServeDisk(exchange);
   } else {
-    exchange->Send(door::WithCors(request, ServePage(request, file, site_->port)));
+    exchange->Send(ServePage(request, file_, site_->port));
   }
 }
 
-void DevPage::ServeDisk(const net::http::ExchangePtr& exchange, const config::Cluster& file) {
+void DevPage::ServeDisk(const net::http::ExchangePtr& exchange) {
   const Result<std::uint64_t> number = door::NumberIn(exchange->request(), "node", 0);
   const auto node =
       static_cast<NodeId>(number.ok() && number.value() <= kMaxNodes ? number.value() : 0);
-  if (file.Find(node) == nullptr) {
-    return exchange->Send(door::WithCors(
-        exchange->request(),
-        door::JsonError(400, "usage", "write node=N, with a node of the cluster file")));
+  if (file_.Find(node) == nullptr) {
+    return exchange->Send(
+        door::JsonError(400, "usage", "write node=N, with a node of the cluster file"));
   }
   const bool is_being_read = readers_.contains(node);
   std::erase_if(readers_[node], [](const net::http::ExchangePtr& one) { return !one->open(); });
@@ -182,7 +187,7 @@ void DevPage::ServeDisk(const net::http::ExchangePtr& exchange, const config::Cl
   if (is_being_read) {
     return;
   }
-  std::thread([this, node, directory = config::DefaultDataDirectory(file, node),
+  std::thread([this, node, directory = config::DefaultDataDirectory(file_, node),
                known = replies_[node]] {
     const auto changed = LastChangeIn(directory);
     const bool is_known = changed == known.first && known.second.status == 200;
@@ -190,9 +195,7 @@ void DevPage::ServeDisk(const net::http::ExchangePtr& exchange, const config::Cl
       replies_[node] = {changed, reply};
       const auto waiting = readers_.extract(node);
       for (const net::http::ExchangePtr& reader : waiting.mapped()) {
-        if (reader->open()) {
-          reader->Send(door::WithCors(reader->request(), reply));
-        }
+        reader->Send(reply);
       }
     });
   }).detach();

@@ -1,5 +1,5 @@
 #pragma once
-// The HTTP port of `cairn dev`: the page, the commands of its buttons, and the disks of stopped nodes.
+// The HTTP port of `cairn dev`: the page, the commands of its buttons, the disks of stopped nodes, and the relay.
 
 #include <filesystem>
 #include <functional>
@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/dev/dev_relay.h"
 #include "cli/dev/dev_site.h"
 #include "net/http/server.h"
 #include "node/door/http/guard.h"
@@ -26,16 +27,18 @@ class DevPage {
 
  private:
   void Serve(const net::http::ExchangePtr& exchange);
-  void ServeDisk(const net::http::ExchangePtr& exchange, const config::Cluster& file);
+  void ServeDisk(const net::http::ExchangePtr& exchange);
 
   const DevSite* const site_;
   const FindOrder find_;
   const door::TokenRule tokens_;
+  config::Cluster file_;  // The cluster file when it was last valid.
   // The requests that wait for a node's directory. They share one read.
   std::map<NodeId, std::vector<net::http::ExchangePtr>> readers_;
   // The last reply for each node, and the time of the last change to its directory before that read.
   std::map<NodeId, std::pair<std::filesystem::file_time_type, net::http::Reply>> replies_;
   net::http::Loop loop_;
+  DevRelay relay_{&loop_};
   net::http::Server server_;
 };
 

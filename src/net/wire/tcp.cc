@@ -87,6 +87,16 @@ Result<int> ListenAt(const std::string& host, std::uint16_t port, const std::str
   return fd;
 }
 
+int StartConnection(const std::string& host, std::uint16_t port) {
+  const Result<std::string> address = ResolveAddress(host);
+  const auto at = AddressOf(address.ok() ? address.value() : "", port);
+  const int fd = at == nullptr ? -1 : NewSocket(*at);
+  if (fd >= 0) {
+    (void)::connect(fd, at->ai_addr, at->ai_addrlen);
+  }
+  return fd;
+}
+
 TcpCounters CountersOf(int fd) {
   tcp_info info{};
   socklen_t size = sizeof info;

@@ -15,6 +15,8 @@ namespace cairn::net {
 /// `setting` names what to change in the cluster file ("peer_port").
 [[nodiscard]] Result<int> ListenAt(const std::string& host, std::uint16_t port,
                                    const std::string& setting);
+/// Returns a non-blocking socket that has begun to connect, or -1. If the connection fails, so does the first send.
+[[nodiscard]] int StartConnection(const std::string& host, std::uint16_t port);
 /// Sets options: small messages are sent at once, and a peer that disappears silently is detected.
 void TuneConnection(int fd);
 /// So many bytes show that a transfer advances. The pings of a second and their answers are fewer.

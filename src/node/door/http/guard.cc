@@ -45,6 +45,21 @@ std::vector<std::string> OriginsOfSite(const HttpAddress& site) {
   return origins;
 }
 
+Status MayAskDev(const net::http::Request& request) {
+  const std::string host = text::Lower(request.host);
+  const std::string name =
+      host.substr(0, host.find(':', host.starts_with('[') ? host.find(']') : 0));
+  if (!host.empty() && name != "localhost" && name != "127.0.0.1" && name != "[::1]") {
+    return Status::Denied("this server is not \"" + request.host +
+                          "\": call it localhost or 127.0.0.1; from another machine, forward its "
+                          "port with `ssh -L`");
+  }
+  const auto origin = request.Header("origin");
+  return !origin || text::Lower(*origin) == "http://" + host
+             ? Status::Ok()
+             : Status::Denied("`cairn dev` answers only its own page: open http://" + host + "/");
+}
+
 }  // namespace
 
 std::vector<std::string> OriginsOf(const std::vector<HttpAddress>& sites) {
@@ -64,6 +79,9 @@ bool IsForMachines(const net::http::Request& request) {
 Status MayAsk(const net::http::Request& request, const HttpRealm& realm) {
   if (!request.denial.empty() && (!IsForMachines(request) || request.method == "POST")) {
     return Status::Denied(request.denial);
+  }
+  if (realm.is_dev) {
+    return MayAskDev(request);
   }
   const bool named = std::ranges::any_of(realm.sites, [&](const HttpAddress& site) {
     const std::vector<std::string> origins = OriginsOfSite(site);

@@ -7,6 +7,9 @@
 // rebinding, is refused), and a page that asks must come from a node of this cluster. Health and metrics
 // answer to any name and any user, because load balancers call a node as they like.
 //
+// A tunnel can bring the port of `cairn dev` to any port of another machine, where the nodes' port numbers
+// belong to other applications. So that port accepts a loopback name with any number, but only its own page.
+//
 // With keys in the cluster file, a request needs the token of a client, too: its [[client]] table has the
 // hash. Without a token, the client's certificate counts (node/door/certified_name.h). Only what machines need
 // that watch (health and metrics) and the files of the page are open.
@@ -38,6 +41,7 @@ struct HttpAddress {
 struct HttpRealm {
   std::vector<HttpAddress> sites;  ///< All addresses of the cluster.
   std::uint16_t port = 0;          ///< That of this server.
+  bool is_dev = false;             ///< The server is `cairn dev`, which needs neither of these.
 };
 
 /// How requests are asked for their tokens.

@@ -1,7 +1,7 @@
 // The newest blocks as a row that grows, and one block in full.
 
-import { $, bytes, clock, count, h, nameOf, plural, put, short, shown, toBytes } from './dom.js';
-import { request } from './request.js';
+import { $, count, dateTime, expandable, h, nameOf, plural, put, short, shownKey } from './dom.js';
+import { transactionLines } from './transaction.js';
 import { verify } from './verify.js';
 
 const SHOWN = 16;
@@ -22,7 +22,7 @@ export class Chain {
     this.keys = keys;
     $('search').addEventListener('submit', (event) => {
       event.preventDefault();
-      this.find($('wanted').value.trim());
+      this.find($('wanted').value);
     });
     $('block').addEventListener('click', (event) => event.target === $('block') && $('block').close());
   }
@@ -71,7 +71,7 @@ export class Chain {
     return h('li', { 'data-slot': block.slot, 'data-key': keyOf(block), class: isNew ? 'new' : null },
       h('button', { onclick: () => this.open(block.slot), 'aria-label': `Block ${block.slot}: ${what}` },
         h('b', {}, count(block.slot)),
-        h('time', {}, block.time ? clock(block.time / 1000) : 'the beginning'),
+        h('time', {}, block.time ? dateTime(block.time / 1000) : 'the beginning'),
         h('span', { class: 'what' }, what),
         h('span', { class: 'quiet' }, notes.join(', ') || '\u00a0'),
         h('span', { class: 'hashes' },
@@ -79,7 +79,9 @@ export class Chain {
           h('code', { title: 'its own hash' }, short(block.hash)))));
   }
 
-  async find(wanted) {
+  /** White space is part of a key, but not of a slot or a hash. */
+  async find(key) {
+    const wanted = key.trim();
     $('found').textContent = '';
     try {
       const slot = /^\d[\d,]*$/.test(wanted) ? Number(wanted.replaceAll(',', '')) : null;
@@ -88,9 +90,9 @@ export class Chain {
       if (mayBeHash && await this.openHash(wanted.toLowerCase())) {
         // found
       } else if (slot !== null) {
-        await this.findNumber(wanted, slot);
-      } else if (wanted) {
-        await this.keys.open(wanted);
+        await this.findNumber(key, slot);
+      } else if (key) {
+        await this.keys.open(key);
       }
     } catch (error) {
       $('found').textContent = error.message;
@@ -102,7 +104,7 @@ export class Chain {
     const isKey = await this.keys.open(wanted).then(() => true, () => false);
     try {
       await this.open(slot);
-      $('found').textContent = isKey ? `There is also a key ${wanted}: it is open under Keys.` : '';
+      $('found').textContent = isKey ? `There is also a key ${shownKey(wanted)}: it is open under Keys.` : '';
     } catch (error) {
       if (!isKey) {
         throw error;
@@ -161,12 +163,11 @@ export class Chain {
     if (hidden) {
       return h('li', {}, h('b', {}, 'hidden'), ' ', h('code', {}, short(hidden)), h('small', {}, 'your key has no access to it'));
     }
-    const isText = typeof value === 'string' || value?.base64 !== undefined;
-    const text = value === null ? '' : isText ? shown(value) : JSON.stringify(value);
-    const name = shown(key);
+    const isBytes = typeof value === 'string' || value?.base64 !== undefined;
+    const detail = value?.compare ? h('div', {}, expandable(value, SHOWN_TEXT, (txn, most) => transactionLines(txn, most).join('\n')))
+      : value ? [' = ', expandable(isBytes ? value : JSON.stringify(value), SHOWN_TEXT)] : null;
     return h('li', {}, h('b', {}, op), ' ',
-      name && h('button', { class: 'key', onclick: () => { $('block').close(); this.keys.show(key); } }, name),
-      text && h('span', { class: 'value' }, ` = ${text.slice(0, SHOWN_TEXT)}${text.length > SHOWN_TEXT ? ` … (${bytes(toBytes(text).length)})` : ''}`),
+      key && h('button', { class: 'key', onclick: () => { $('block').close(); this.keys.show(key); } }, shownKey(key)), detail,
       h('small', {}, client === '0'.repeat(16) ? 'the cluster itself' : `${author ?? `client ${client}`}, request ${count(sequence)}`));
   }
 
@@ -181,10 +182,8 @@ export class Chain {
       if (!voice) {
         throw new Error('No node answers.');
       }
-      const read = async (slot, node = voice) => {
-        const reply = await request(`${node.url}/block?slot=${slot}`);
-        return reply.ok ? new Uint8Array(await reply.arrayBuffer()) : reply.status === PRUNED ? undefined : null;
-      };
+      const read = (slot, node = voice) => this.cluster.ask(`/block?slot=${slot}`, { isFile: true }, node)
+        .then(async (file) => new Uint8Array(await file.arrayBuffer()), ({ status }) => (status === PRUNED ? undefined : null));
       const all = await read(block.slot);
       if (!all) {
         throw new Error(`The node ${all === null ? 'did not send' : 'has pruned'} this block.`);

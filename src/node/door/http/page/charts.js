@@ -2,6 +2,7 @@
 
 import { $, bytes, count, duration, h, put, svg } from './dom.js';
 import { UNITS, axisOf } from './axis.js';
+import { request } from './request.js';
 
 const EVERY_MS = 2000;
 const MINUTES = 3;
@@ -85,7 +86,7 @@ export class Charts {
     if (!document.hidden) {
       const texts = await Promise.all(this.cluster.up.map(async ({ id, url }) => {
         try {
-          return [id, read(await (await fetch(`${url}/metrics`, { signal: AbortSignal.timeout(EVERY_MS) })).text())];
+          return [id, read(await (await request(`${url}/metrics`, { timeout: EVERY_MS })).text())];
         } catch {
           return null;
         }

@@ -2,7 +2,8 @@
 // one dies, the others go on telling.
 
 import { Recording } from './recording.js';
-import { eventsOf, request } from './request.js';
+import { eventsOf } from './relay.js';
+import { answer, call, request } from './request.js';
 import { captionOf, gridOf, summaryOf } from './rows.js';
 import { headline } from './sentences.js';
 import { assess, badgeOf, linkName } from './state.js';
@@ -39,9 +40,9 @@ export class Cluster extends EventTarget {
   async learn() {
     const facts = await (await request('cluster')).json();
     this.name = facts.name;
-    this.dev = facts.dev;
+    this.dev = facts.self === 0 ? '.' : null;  // `cairn dev` answers only its own page.
     this.allowFaults = facts.allow_faults;
-    for (const [id, url] of urlsOf(facts.nodes, location.origin)) {
+    for (const [id, url] of urlsOf(facts.nodes, location.origin, this.dev)) {
       const node = this.node(id);
       node.urls = [url, facts.nodes.find((each) => each.id === id).table_url].filter(Boolean);
       if (url && !node.url) {
@@ -269,41 +270,29 @@ export class Cluster extends EventTarget {
     return this.known ? badgeOf(this.state.nodes.find((node) => node.id === id) ?? {}, this.state) : { word: 'connecting', kind: 'away' };
   }
 
-  /** Asks a node, and returns its JSON. The error of a refusal is the node's sentence. */
-  async ask(path, options = {}, node = this.voice) { return answer(await send(node, path, options)); }
-
-  /** Like ask, for a reply that is a file. */
-  async download(path) {
-    const reply = await send(this.voice, path, {});
-    return reply.ok ? reply.blob() : answer(reply);
+  /** Asks a node, as `call` in request.js does. */
+  async ask(path, options = {}, node = this.voice) {
+    if (!node) {
+      throw new Error('No node answers.');
+    }
+    return call(`Node ${node.id}`, `${node.url}${path}`, options);
   }
 
-  async askDev(path) { return answer(await request(`${this.dev}${path}`, { method: 'POST' })); }
+  async askDev(path) { return call('cairn dev', `${this.dev}${path}`, { method: 'POST' }); }
 }
 
 const isAwaited = (node) => node.url && !node.up && !node.failed;
 const isOpen = (stream) => stream && !stream.signal.aborted;
 const isTimeout = (error) => error.name === 'TimeoutError' || error.name === 'AbortError';
 
-/** Where to ask each node. A page that has come through a proxy asks through proxies, its own first. */
-export function urlsOf(nodes, origin) {
+/** Where to ask each node. The page of `cairn dev` uses its relay, unless the node has TLS. A page that has come
+ * through a proxy asks through proxies, its own first. */
+export function urlsOf(nodes, origin, isDev) {
+  if (isDev) {
+    return nodes.map(({ id, url }) => [id, url?.startsWith('http:') ? `relay:${id}` : url]);
+  }
   const proxies = (node) => node.proxy_urls ?? [];
   const near = (node) => proxies(node).find((url) => new URL(url).origin === origin);
   const outside = nodes.some(near);
   return nodes.map((node) => [node.id, (outside && node.url && (near(node) ?? proxies(node)[0])) || node.url]);
-}
-
-function send(node, path, options) {
-  if (!node) {
-    throw new Error('No node answers.');
-  }
-  return request(`${node.url}${path}`, options);
-}
-
-async function answer(reply) {
-  const json = await reply.json();
-  if (!reply.ok) {
-    throw Object.assign(new Error(json.message), { error: json.error, status: reply.status });
-  }
-  return json;
 }

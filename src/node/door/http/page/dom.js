@@ -33,6 +33,8 @@ export const rem = () => parseFloat(getComputedStyle(document.documentElement).f
 export const count = (number) => number.toLocaleString('en');
 export const plural = (number, word) => `${count(number)} ${word}${number === 1 ? '' : 's'}`;
 export const clock = (ms) => new Date(ms).toLocaleTimeString('en-GB');
+/** The local date and time: "2024-05-01 12:00:00". */
+export const dateTime = (ms) => new Date(ms).toLocaleString('sv');
 export const short = (hash) => hash.slice(0, 6);
 
 export function bytes(size) {
@@ -84,13 +86,29 @@ export function toBytes(value) {
   return typeof value === 'string' ? new TextEncoder().encode(value)
     : Uint8Array.from(atob(value.base64), (c) => c.charCodeAt(0));
 }
-export function shown(value) {
-  if (typeof value === 'string') {
-    return value;
-  }
+/** Returns at most `most` characters of a key or value. A shortened one ends with its size and a checksum (FNV-1a),
+ * so that different ones look different. */
+export function shown(value, most = 120) {
   const all = toBytes(value);
-  const first = Array.from(all.slice(0, 8), (b) => b.toString(16).padStart(2, '0')).join(' ');
-  return `${first}${all.length > 8 ? ' …' : ''} (${bytes(all.length)}, not text)`;
+  const isText = typeof value === 'string';
+  const hex = (number, digits = 2) => number.toString(16).padStart(digits, '0');
+  const text = isText ? visible(value).replace(/(?![\t\n]|\r\n)\p{Cc}/gu, (letter) => `\\x${hex(letter.charCodeAt(0))}`)
+    : Array.from(all.subarray(0, most), (byte) => hex(byte)).join(' ');
+  const size = `${bytes(all.length)}${isText ? '' : ', not text'}`;
+  if (text.length <= most) {
+    return isText ? text : `${text} (${size})`;
+  }
+  const checksum = all.reduce((sum, byte) => Math.imul(sum ^ byte, 0x01000193), 0x811c9dc5) >>> 0;
+  return `${text.slice(0, most)} … (${size}, checksum ${hex(checksum, 8)})`;
+}
+/** Like shown, but quotes a key that begins or ends with white space. */
+export const shownKey = (key, most) => (/^\s|\s$/.test(key) ? `"${shown(key, most)}"` : shown(key, most));
+/** Returns an element with the value, and a button that shows all of a long one. */
+export function expandable(value, most, show = shown) {
+  const text = show(value, most);
+  const element = h('span', { class: 'value' }, text, text !== show(value, most + 1)
+    && [' ', h('button', { type: 'button', class: 'key', onclick: () => put(element, show(value, Infinity)) }, 'Show all')]);
+  return element;
 }
 /** For a URL, byte by byte. */
 export const encoded = (value) =>

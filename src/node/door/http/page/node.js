@@ -98,14 +98,14 @@ export class NodePanel {
   faults(node, state) {
     const { id, up, now } = node;
     const fault = (name, isCrash = false) => () => this.do(node, () =>
-      this.cluster.ask(`/fault?do=${name}`, { method: 'POST' }, node), isCrash);
+      this.cluster.ask(`/fault?do=${name}`, { method: 'POST' }, node), isCrash, name === 'failProcess' || name === 'wipe');
     const dev = (name) => () => this.do(node, () => this.cluster.askDev(`/${name}?node=${id}`));
     const paused = state.word === 'paused';
     const full = this.isFull(now);
     const has = (...names) => names.some((name) => now.faults[name]);
     // A delayed Accept dies with the leader, so only the leader's own disk gets the block.
     const loses = up && has('crash_after') && has('delay');
-    const both = (first, second, isCrash) => async () => { await fault(first)(); await fault(second, isCrash)(); };
+    const both = (first, second, isCrash) => async () => await fault(first)() && fault(second, isCrash)();
     const crash = (when) => up && (has(`crash_${when}`) && !loses ? ['Cancel the crash', `cairn fault crash ${id} off`, fault('crashOff')]
       : [`Crash ${when} sync`, `cairn fault crash ${id} ${when}`, fault(`crash${capital(when)}`, true)]);
     const common = [
@@ -130,15 +130,18 @@ export class NodePanel {
     return { common, rare };
   }
 
-  async do(node, run, isCrash = false) {
+  /** Returns true if the action has succeeded. */
+  async do(node, run, isCrash = false, endsNode = false) {
     try {
       const done = await run();
       this.said.textContent = done.message || '';
       this.confirmsCrash = isCrash;
+      return true;
     } catch (error) {
       // A node that is told to die does not answer.
-      this.said.textContent = error.error ? error.message : '';
+      this.said.textContent = endsNode && error.isUnknown ? '' : error.message;
       this.confirmsCrash = false;
+      return false;
     }
   }
 

@@ -1,9 +1,10 @@
 // Fetches the receipt of a version or the proof of a key, verifies it in the browser, and offers it as a file.
 
 import { encoded, h, put } from './dom.js';
+import { describe, verify } from './verify.mjs';
 
 /** The page trusts its own cluster, so it accepts each recovery that the proof names. */
-async function verifyWithRecoveries(verify, file, clusterKey) {
+async function verifyWithRecoveries(file, clusterKey) {
   for (const recoveries = []; ;) {
     try {
       return { proven: await verify(file, clusterKey, recoveries), recoveries };
@@ -18,8 +19,7 @@ async function verifyWithRecoveries(verify, file, clusterKey) {
 
 async function verdictOn(file, clusterKey) {
   try {
-    const { describe, verify } = await import('./verify.mjs');  // Most visitors never need it.
-    const { proven, recoveries } = await verifyWithRecoveries(verify, file, clusterKey);
+    const { proven, recoveries } = await verifyWithRecoveries(file, clusterKey);
     const lines = [...describe(proven), ['cluster key', clusterKey], ...recoveries.map((name) => ['recovery', name])];
     return [h('b', {}, 'Verified in this browser.'), h('dl', {}, lines.map(([label, line]) => [h('dt', {}, label), h('dd', {}, line)]))];
   } catch (error) {
@@ -33,7 +33,7 @@ function fetchButton(cluster, label, path, file) {
   async function onclick() {
     put(result, 'The nodes are signing …');
     try {
-      const proof = await cluster.download(path);
+      const proof = await cluster.ask(path, { isFile: true });
       const { cluster_key: clusterKey } = await cluster.ask('/status');
       const link = h('a', { href: URL.createObjectURL(proof), download: `${file}.tlog-proof` }, 'Save the file');
       put(result, link, await verdictOn(await proof.arrayBuffer(), clusterKey));

@@ -2,6 +2,9 @@
 // long as this tab is open.
 
 import { h, put, $ } from './dom.js';
+import { relayed } from './relay.js';
+
+const OUTCOME_UNKNOWN = 504;  // the status of HTTP
 
 let token = sessionStorage.getItem('token');
 let asking = null;
@@ -31,7 +34,7 @@ function askForToken(why) {
 export async function request(url, options = {}) {
   const sent = token;
   const signal = options.timeout ? AbortSignal.timeout(options.timeout) : options.signal;
-  const reply = await fetch(url, { ...options, signal, headers: sent ? { Authorization: `Bearer ${sent}` } : {} });
+  const reply = await (url.startsWith('relay:') ? relayed : fetch)(url, { ...options, signal, headers: sent ? { Authorization: `Bearer ${sent}` } : {} });
   if (reply.status !== 401 || options.optional) {
     return reply;
   }
@@ -42,16 +45,27 @@ export async function request(url, options = {}) {
   return request(url, options);
 }
 
-/** The events of a stream, as they come. */
-export async function* eventsOf(reply) {
-  const reader = reply.body.pipeThrough(new TextDecoderStream()).getReader();
-  for (let text = '';;) {
-    const { done, value } = await reader.read();
-    if (done) {
-      return;
+/** Returns the reply's JSON. Throws a refusal with its `message`, `error` and `status`. */
+export async function answer(reply) {
+  const json = await reply.json();
+  if (!reply.ok) {
+    throw Object.assign(new Error(json.message), { error: json.error, status: reply.status });
+  }
+  return json;
+}
+
+/** Returns the JSON of the reply, or its Blob if `options.isFile`. Every error has a message for the user, which
+ * calls the server `name`. An error has no `status` if the server did not answer. */
+export async function call(name, url, options) {
+  try {
+    const reply = await request(url, options);
+    return await (reply.ok && options.isFile ? reply.blob() : answer(reply));
+  } catch (error) {
+    const isUnknown = options.method === 'POST' && (!error.status || error.status === OUTCOME_UNKNOWN);
+    if (error.status && !isUnknown) {
+      throw error;
     }
-    const events = (text + value).split('\n\n');
-    text = events.pop();
-    yield* events.map((event) => JSON.parse(event.slice('data: '.length)));
+    const why = error.status ? `got no decision: ${error.message}` : 'did not answer';
+    throw Object.assign(new Error(`${isUnknown ? 'The outcome is unknown. ' : ''}${name} ${why}.`), { isUnknown, status: error.status });
   }
 }

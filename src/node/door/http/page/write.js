@@ -1,10 +1,18 @@
 // The form beside the ring, which writes a key through a node; and the question before a key is overwritten.
 
-import { $, clock, count, encoded, h, put, shown } from './dom.js';
+import { $, clock, count, encoded, h, put, shown, shownKey } from './dom.js';
 
-const [CONDITION_FAILED, OUTCOME_UNKNOWN] = [412, 504];  // statuses of HTTP
+export const CONDITION_FAILED = 412;  // the status of HTTP
 const SHOWN_TEXT = 300;
 const READ_MS = 2000;
+
+// The second click of a double click would write again, or press a button that the first click has brought up.
+document.addEventListener('click', (event) => {
+  if (event.detail > 1 && event.target.closest('form button')) {
+    event.preventDefault();
+    event.stopPropagation();
+  }
+}, true);
 
 /**
  * Writes a key that the person takes for new, or for unchanged since `revision`. If it has another value, the
@@ -31,13 +39,13 @@ export async function putWithCare(cluster, key, body, { node, revision = 0 } = {
 
 function mayReplace(key, { value, slot }) {
   const dialog = $('replace');
-  const brief = (text) => h('dd', { class: 'value' }, text.length > SHOWN_TEXT ? `${text.slice(0, SHOWN_TEXT)} …` : text);
+  const brief = (text) => h('dd', { class: 'value' }, text);
   if (dialog.open) {
     return false;  // The answer is for the write that has asked.
   }
   put(dialog,
     h('h2', { id: 'replace-title' }, 'This key exists. Replace its value?'),
-    h('dl', {}, h('dt', {}, 'key'), brief(key), h('dt', {}, 'value'), brief(shown(value)), h('dt', {}, 'since'), h('dd', {}, `block ${count(slot)}`)),
+    h('dl', {}, h('dt', {}, 'key'), brief(shownKey(key, SHOWN_TEXT)), h('dt', {}, 'value'), brief(shown(value, SHOWN_TEXT)), h('dt', {}, 'since'), h('dd', {}, `block ${count(slot)}`)),
     h('form', { method: 'dialog', class: 'row' },
       h('button', { value: 'keep', class: 'quiet', autofocus: true }, 'Keep it'), h('button', { value: 'replace' }, 'Replace it')));
   dialog.returnValue = '';
@@ -51,11 +59,25 @@ export class WriteForm {
   constructor(cluster) {
     this.cluster = cluster;
     this.written = new Map();  // the revisions of this form's own writes, which it replaces without a question
+    this.pending = new Map();  // the last unanswered write of each key
     this.sent = 0;
     $('write').addEventListener('submit', (event) => {
       event.preventDefault();
-      this.send($('write-key').value, $('write-value').value);
+      this.submit($('write-key').value, $('write-value').value);
     });
+  }
+
+  /** Writes of one key run in turn, or the later one would take the earlier one for another client's. */
+  async submit(key, value) {
+    const last = this.pending.get(key);
+    if (last?.value !== value) {
+      const write = { value, done: this.send(key, value, last?.done) };
+      this.pending.set(key, write);
+      await write.done;
+      if (this.pending.get(key) === write) {
+        this.pending.delete(key);
+      }
+    }
   }
 
   update() {
@@ -67,7 +89,7 @@ export class WriteForm {
     }
   }
 
-  async send(key, value) {
+  async send(key, value, earlier) {
     const node = this.cluster.nodes.get(Number($('write-node').value)) || this.cluster.voice;
     this.sent += 1;
     const { sent } = this;
@@ -81,6 +103,7 @@ export class WriteForm {
       return;
     }
     say(`Writing through node ${node.id} …`);
+    await earlier;
     try {
       const done = await putWithCare(this.cluster, key, value, { node, revision: this.written.get(key) });
       if (done) {
@@ -90,8 +113,7 @@ export class WriteForm {
         say('The key keeps its value.');
       }
     } catch (error) {
-      say(error.status && error.status !== OUTCOME_UNKNOWN ? `Node ${node.id} answered: ${error.message}`
-        : `The outcome is unknown. ${error.status && node.up ? 'No majority voted in time' : `Node ${node.id} did not answer`}.`, 'bad');
+      say(error.status && !error.isUnknown ? `Node ${node.id} answered: ${error.message}` : error.message, 'bad');
     }
   }
 }

@@ -1,0 +1,45 @@
+#pragma once
+// Connects the page of `cairn dev` to the nodes' HTTP ports, so that a tunnel needs only the page's port.
+//
+// A browser opens at most six connections to one port, which the nodes' event streams and waiting writes would
+// use up. So all replies share one stream, the page's channel. docs/reference/http.md describes the protocol.
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "config/cluster.h"
+#include "net/http/exchange.h"
+#include "net/http/loop.h"
+
+namespace cairn::cli {
+
+/// For the loop's thread only.
+class DevRelay {
+ public:
+  explicit DevRelay(net::http::Loop* loop) : loop_(loop) {}
+
+  /// Serves a POST to /relay. If it returns an error, the caller must send the reply.
+  Status Serve(const net::http::ExchangePtr& exchange, const config::Cluster& file);
+
+ private:
+  using CallId = std::pair<std::string, std::uint64_t>;  // The channel, and the page's number.
+  struct Call {
+    Call(net::http::Loop* loop, int fd, std::string request)
+        : socket(loop, fd), unsent(std::move(request)) {}
+    net::http::Watcher socket;
+    std::string unsent;
+    net::http::Loop::Timer pause;
+  };
+
+  void OpenChannel(const net::http::ExchangePtr& exchange);
+  /// Sends the next chunk of the request, or copies the next chunk of the reply to the channel.
+  void Advance(const CallId& id);
+
+  net::http::Loop* const loop_;
+  std::map<std::string, net::http::ExchangePtr> channels_;
+  std::map<CallId, Call> calls_;
+};
+
+}  // namespace cairn::cli

@@ -1,0 +1,76 @@
+// Calls a node through `cairn dev` (cli/dev/dev_relay.h), which passes on the bytes of HTTP/1.0 in both directions.
+
+const HEAD_END = '\r\n\r\n';
+
+const calls = new Map();  // The controllers of the unfinished replies, by number.
+let lastCall = 0;
+let channel = null;  // A promise of the channel's id.
+
+/** The events of a stream, as they come. */
+export async function* eventsOf(reply) {
+  const reader = reply.body.pipeThrough(new TextDecoderStream()).getReader();
+  for (let text = '';;) {
+    const { done, value } = await reader.read();
+    if (done) {
+      return;
+    }
+    const events = (text + value).split('\n\n');
+    text = events.pop();
+    yield* events.map((event) => JSON.parse(event.slice('data: '.length)));
+  }
+}
+
+/** Returns false if the call had already ended. */
+function end(call, error) {
+  calls.get(call)?.[error ? 'error' : 'close'](error);
+  return calls.delete(call);
+}
+
+/** Passes the channel's id to `opened`, and then delivers the replies until the connection ends. */
+async function listen(opened) {
+  try {
+    const events = eventsOf(await fetch('relay', { method: 'POST' }));
+    opened((await events.next()).value);
+    for await (const { call, base64 } of events) {
+      if (base64) {
+        calls.get(call)?.enqueue(atob(base64));
+      } else {
+        end(call);
+      }
+    }
+  } catch {
+    opened();
+  }
+  channel = null;
+  [...calls.keys()].forEach((call) => end(call));
+}
+
+/** As fetch, for a URL such as "relay:3/status". */
+export async function relayed(url, { method = 'GET', headers, body = '', signal }) {
+  const [, node, path] = /^relay:(\d+)(.*)/.exec(url);
+  const call = (lastCall += 1);
+  const reader = new ReadableStream({ start: (controller) => { calls.set(call, controller); } }).getReader();
+  const fields = Object.entries({ ...headers, 'Content-Length': new Blob([body]).size }).map((field) => `\r\n${field.join(': ')}`);
+  const id = (channel ??= new Promise(listen));
+  const post = async (query, bytes) => fetch(`relay?channel=${await id}&call=${call}${query}`, { method: 'POST', body: bytes });
+  const sent = post(`&node=${node}`, new Blob([`${method} ${path} HTTP/1.0`, ...fields, HEAD_END, body]))
+    .then(async (reply) => reply.ok || end(call, Object.assign(new Error((await reply.json()).message), { status: reply.status })))
+    .catch((error) => end(call, error));
+  signal?.addEventListener('abort', () => end(call, signal.reason) && sent.then(() => post('')).catch(() => {}));
+
+  const next = async (isNeeded) => (await reader.read()).value ?? (isNeeded && Promise.reject(new Error('The connection broke.')));
+  let text = '';
+  while (!text.includes(HEAD_END)) {
+    text += await next(true);
+  }
+  const [head] = text.split(HEAD_END, 1);
+  let missing = Number(/Content-Length: (\d+)/.exec(head)?.[1] ?? 0);
+  const pass = (controller, chunk) => {
+    missing -= chunk.length;
+    controller.enqueue(Uint8Array.from(chunk, (letter) => letter.charCodeAt(0)));
+  };
+  return new Response(new ReadableStream({
+    start: (controller) => pass(controller, text.slice(head.length + HEAD_END.length)),
+    pull: (controller) => next(missing > 0).then((chunk) => (chunk ? pass(controller, chunk) : controller.close())),
+  }), { status: Number(head.split(' ')[1]) });
+}
