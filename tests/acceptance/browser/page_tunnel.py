@@ -57,14 +57,18 @@ class Tunnel(AtThePage):
         self.assertEqual([url for url in urls if not url.startswith(self.url)], [])
 
     def test_waiting_writes_leave_the_buttons_working(self):
-        leader, others = self.is_well()
+        _, others = self.is_well()
+        self.select(others[0])
         for node in others[:3]:
             self.cairn("fault", "hold", str(node), "accepted")
-        for number in range(8):  # A browser opens six connections to one port.
-            self.write(f"held{number}", "1", through=leader)
-        self.press("Release its votes", others[0])
+        self.reads("#common", "Release its votes")
+        # A browser opens six connections to one port.
+        self.browser.run("""for (let number = 0; number < 8; number += 1) {
+            document.querySelector('#write-key').value = `held${number}`; document.querySelector('#write').requestSubmit(); }""")
+        self.reads("#grid", "held")
+        self.press("Release its votes")
         self.reads("#written .good", "decided in block")
-        wait_until("all are decided", lambda: len(self.cairn("get", "held", "--prefix", "--json").lines) >= 8)
+        wait_until("all are decided", lambda: self.cairn("get", "held", "--prefix", "--count").text == "8\n")
 
     def test_actions_are_unknown_while_the_tunnel_is_broken(self):
         leader, _ = self.is_well()

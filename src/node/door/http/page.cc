@@ -18,10 +18,11 @@ net::http::Reply PageReply(const PageFile& file, const std::vector<std::string>&
     // A policy can't name an IPv6 address (CSP Level 3, host-source); the page does not use one.
     policy += origin.find('[') == std::string::npos ? " " + origin : "";
   }
+  // With "no-referrer", some browsers send `Origin: null` in the page's own POST.
   return {.type = std::string(file.type),
           .body = std::string(file.content),
           .headers = {{"Content-Security-Policy", std::move(policy)},
-                      {"Referrer-Policy", "no-referrer"},
+                      {"Referrer-Policy", "same-origin"},
                       {"Cache-Control", "no-cache"}}};
 }
 
