@@ -106,6 +106,8 @@ class KeysOfOneNode(AtTheKeys):
         self.put("a ", b"spaced")
         self.find("a ")
         self.reads(".detail", '^"a "[^]*spaced')
+        self.browser.click(".detail li .prove")
+        self.reads(".detail li .receipt", "Verified in this browser[^]*spaced")
         self.find(" a")
         self.reads("#found", 'no version of the key " a"')
         self.find(" 1 ")
