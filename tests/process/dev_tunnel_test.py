@@ -76,8 +76,8 @@ class DevTunnel(ProcessTest):
 
     def test_other_pages_and_foreign_names_are_refused(self):
         cluster = self.start(self.make_cluster(1, http=True))
-        paths = [("GET", "/"), ("GET", "/disk?node=1"), ("POST", "/kill?node=1"), ("POST", "/relay"),
-                 ("OPTIONS", "/relay"), ("POST", "/metrics"),
+        paths = [("GET", "/"), ("GET", "/disk?node=1"), ("POST", "/kill?node=1"),
+                 ("POST", "/relay"), ("OPTIONS", "/relay"), ("POST", "/metrics"),
                  ("POST", f"/relay?channel={self.channel().id}&call=1&node=1")]
         for port, other in ((self.tunnel, self.page), (self.page, self.tunnel)):
             for name in ("127.0.0.1", "LocalHost", "[::1]"):
@@ -123,6 +123,6 @@ class DevTunnel(ProcessTest):
         self.start(cluster)
         channel = self.channel()
         self.assertEqual(channel.ask(1, "GET /keys")[0], 401)
-        self.assertEqual(
-            channel.ask(1, "GET /keys", headers=f"Authorization: Bearer {made['token']}\r\n")[0], 200)
+        token = f"Authorization: Bearer {made['token']}\r\n"
+        self.assertEqual(channel.ask(1, "GET /keys", headers=token)[0], 200)
         self.assertEqual(ask(self.tunnel, "/kill?node=1", "POST")[0], 401)

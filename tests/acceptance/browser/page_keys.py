@@ -17,7 +17,8 @@ class AtTheKeys(AtThePage):
         self.leading, self.others = self.is_well()
 
     def put(self, key, value):
-        url = f"http://127.0.0.1:{self.ports[3 * self.leading - 1]}/put?key={urllib.parse.quote(key)}"
+        port = self.ports[3 * self.leading - 1]
+        url = f"http://127.0.0.1:{port}/put?key={urllib.parse.quote(key)}"
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, value) as reply:
             return json.load(reply)["slot"]
 
@@ -33,10 +34,14 @@ class AtTheKeys(AtThePage):
         self.reads(".detail h3", f"^{key}$")
 
     def texts(self, selector):
-        return self.browser.run("return [...document.querySelectorAll(arguments[0])].map((each) => each.textContent)", selector)
+        return self.browser.run(
+            "return [...document.querySelectorAll(arguments[0])].map((each) => each.textContent)",
+            selector)
 
     def editor_has(self, value):
-        self.browser.wait(f"the editor has {value}", "return document.querySelector('#key-value').value === arguments[0]", value)
+        self.browser.wait(f"the editor has {value}",
+                          "return document.querySelector('#key-value').value === arguments[0]",
+                          value)
 
 
 class KeysOfOneNode(AtTheKeys):
@@ -55,7 +60,8 @@ class KeysOfOneNode(AtTheKeys):
         self.reads(".detail", "\\n150 versions")
         self.put("count", b"150")
         self.reads(".detail", "\\n151 versions")
-        self.assertEqual(self.texts(".detail li .value"), [str(number) for number in range(150, -1, -1)])
+        self.assertEqual(self.texts(".detail li .value"),
+                         [str(number) for number in range(150, -1, -1)])
         self.assertEqual(self.texts(".detail .older:not([hidden])"), [])
 
         for letter in b"ab":
@@ -71,7 +77,8 @@ class KeysOfOneNode(AtTheKeys):
         for each in (start + end for start in starts for end in (b"\1", b"\2")):
             self.put(each, each)
         self.browser.run("document.querySelector('#keys').scrollIntoView()")
-        self.browser.wait("all are listed", "return document.querySelectorAll('#keys tbody tr').length === 8")
+        self.browser.wait("all are listed",
+                          "return document.querySelectorAll('#keys tbody tr').length === 8")
         for column in (self.texts("#keys tbody .key"), self.texts("#keys tbody .value")):
             self.assertEqual(len(set(column)), 8, column)
             self.assertIn("ff " * 8 + "02 (9 bytes, not text)", column)
@@ -116,7 +123,8 @@ class KeysOfOneNode(AtTheKeys):
     def test_a_double_click_writes_once(self):
         def click_twice(selector, result):
             """The second click comes before the answer, and a third one after it."""
-            click = "document.querySelector(arguments[0]).dispatchEvent(new MouseEvent('click', { detail: arguments[1], bubbles: true, cancelable: true }));"
+            click = """document.querySelector(arguments[0]).dispatchEvent(new MouseEvent('click',
+                { detail: arguments[1], bubbles: true, cancelable: true }));"""
             self.browser.run(click * 2, selector, 1)
             self.reads(result, "ecided in block")
             self.browser.run(click, selector, 2)
@@ -128,16 +136,19 @@ class KeysOfOneNode(AtTheKeys):
         self.enter("#write-key", "form")
         click_twice("#write button", "#written")
         self.browser.run("""for (const value of ['a', 'b']) {
-            document.querySelector('#write-value').value = value; document.querySelector('#write').requestSubmit(); }""")
+            document.querySelector('#write-value').value = value;
+            document.querySelector('#write').requestSubmit(); }""")
         self.reads("#written .good", f"block {first + 4}")
         self.assertEqual(self.cairn("get", "form").text, "b\n")
         self.assertEqual(self.texts("#replace[open]"), [])
 
     def test_a_transaction_is_shown_as_text_and_times_have_dates(self):
         transaction = {
-            "compare": [{"key": "a", "version": 0}, {"key": "a", "to": "b", "revision": 9, "is": "<"}],
+            "compare": [{"key": "a", "version": 0},
+                        {"key": "a", "to": "b", "revision": 9, "is": "<"}],
             "then": [{"put": "a", "value": 'say "1"', "previous": True},
-                     {"txn": {"compare": [{"key": "c", "value": {"base64": "/w=="}}], "else": [{"del": "c"}]}}],
+                     {"txn": {"compare": [{"key": "c", "value": {"base64": "/w=="}}],
+                              "else": [{"del": "c"}]}}],
             "else": [{"get": "a", "to": "c", "limit": 10, "keys_only": True}]}
         self.find(self.cairn("txn", "--json", stdin=json.dumps(transaction).encode()).json["slot"])
         self.reads("#block[open]", "txn")

@@ -53,7 +53,8 @@ class Tunnel(AtThePage):
         self.press("Add a node")
         self.says("good", "all 6 nodes are up")
         self.assertTrue(self.browser.run("return window.wasLoadedOnce"))
-        urls = self.browser.run("return performance.getEntriesByType('resource').map(({ name }) => name)")
+        urls = self.browser.run(
+            "return performance.getEntriesByType('resource').map(({ name }) => name)")
         self.assertEqual([url for url in urls if not url.startswith(self.url)], [])
 
     def test_waiting_writes_leave_the_buttons_working(self):
@@ -64,11 +65,13 @@ class Tunnel(AtThePage):
         self.reads("#common", "Release its votes")
         # A browser opens six connections to one port.
         self.browser.run("""for (let number = 0; number < 8; number += 1) {
-            document.querySelector('#write-key').value = `held${number}`; document.querySelector('#write').requestSubmit(); }""")
+            document.querySelector('#write-key').value = `held${number}`;
+            document.querySelector('#write').requestSubmit(); }""")
         self.reads("#grid", "held")
         self.press("Release its votes")
         self.reads("#written .good", "decided in block")
-        wait_until("all are decided", lambda: self.cairn("get", "held", "--prefix", "--count").text == "8\n")
+        wait_until("all are decided",
+                   lambda: self.cairn("get", "held", "--prefix", "--count").text == "8\n")
 
     def test_actions_are_unknown_while_the_tunnel_is_broken(self):
         leader, _ = self.is_well()
@@ -93,8 +96,12 @@ class Tunnel(AtThePage):
         threading.Thread(target=server.serve_forever).start()
         self.addCleanup(server.shutdown)
         self.browser.open(f"http://localhost:{server.server_port}/")
-        outcomes = self.browser.run("""const attempt = (path, options) => fetch(arguments[0] + path, options).then(({ type }) => type, () => 'refused');
+        outcomes = self.browser.run("""
+            const attempt = (path, options) =>
+              fetch(arguments[0] + path, options).then(({ type }) => type, () => 'refused');
             return Promise.all([attempt('cluster'), attempt('relay', { method: 'POST' }),
-              attempt('kill?node=1', { method: 'POST', mode: 'no-cors', referrerPolicy: 'no-referrer' })])""", self.url)
+              attempt('kill?node=1',
+                { method: 'POST', mode: 'no-cors', referrerPolicy: 'no-referrer' })])""",
+                                    self.url)
         self.assertEqual(outcomes[:2], ["refused"] * 2)
         self.assertTrue(self.cairn("dev", "status", "--json").json["nodes"][0]["pid"])

@@ -12,13 +12,12 @@ const KEPT_VERSIONS = 1000;
 const MIXED = 'has line ends that this page would change, because they are not all LF or all CR LF: write it with cairn put.';
 
 export class Editor {
-  versions = [];  // newest first, each with its list item
-  older = 0;  // the revision at which the history continues; 0: it is complete
-  base = null;  // the version that the form was filled from, which is the condition of a write
-
   /** `page` is a reply of /history. */
   constructor(keys, key, page = { entries: [], revision: 0 }) {
     Object.assign(this, { keys, cluster: keys.cluster, key });
+    this.versions = [];  // newest first, each with its list item
+    this.older = 0;  // the revision at which the history continues; 0: it is complete
+    this.base = null;  // the version that the form was filled from, which is the condition of a write
     this.said = h('p', { class: 'quiet', role: 'status' });
     this.name = h('input', { id: 'key-name', required: true, autocomplete: 'off', spellcheck: 'false' });
     this.crlf = h('input', { type: 'checkbox', id: 'key-crlf' });

@@ -1,4 +1,5 @@
 // Calls a node through `cairn dev` (cli/dev/dev_relay.h), which passes on the bytes of HTTP/1.0 in both directions.
+/* global TextDecoderStream */
 
 const HEAD_END = '\r\n\r\n';
 
@@ -51,7 +52,8 @@ export async function relayed(url, { method = 'GET', headers, body = '', signal 
   const call = (lastCall += 1);
   const reader = new ReadableStream({ start: (controller) => { calls.set(call, controller); } }).getReader();
   const fields = Object.entries({ ...headers, 'Content-Length': new Blob([body]).size }).map((field) => `\r\n${field.join(': ')}`);
-  const id = (channel ??= new Promise(listen));
+  channel = channel ?? new Promise(listen);
+  const id = channel;
   const post = async (query, bytes) => fetch(`relay?channel=${await id}&call=${call}${query}`, { method: 'POST', body: bytes });
   const sent = post(`&node=${node}`, new Blob([`${method} ${path} HTTP/1.0`, ...fields, HEAD_END, body]))
     .then(async (reply) => reply.ok || end(call, Object.assign(new Error((await reply.json()).message), { status: reply.status })))
@@ -61,7 +63,8 @@ export async function relayed(url, { method = 'GET', headers, body = '', signal 
   const next = async (isNeeded) => (await reader.read()).value ?? (isNeeded && Promise.reject(new Error('The connection broke.')));
   let text = '';
   while (!text.includes(HEAD_END)) {
-    text += await next(true);
+    const chunk = await next(true);
+    text += chunk;
   }
   const [head] = text.split(HEAD_END, 1);
   let missing = Number(/Content-Length: (\d+)/.exec(head)?.[1] ?? 0);
