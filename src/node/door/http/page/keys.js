@@ -56,10 +56,14 @@ export class Keys {
         if (asked !== this.asked) {
           return;  // A newer request has replaced this one.
         }
-        rows.push(...reply.entries.map((entry) => this.row(entry)));
+        rows.push(...reply.entries);
         ({ next } = reply);
       }
-      this.list.replaceChildren(...rows);
+      const revisions = JSON.stringify(rows.map(({ key, revision }) => [key, revision]));
+      if (revisions !== this.revisions) {  // A redraw would take the focus from a key's button.
+        this.revisions = revisions;
+        this.list.replaceChildren(...rows.map((entry) => this.row(entry)));
+      }
       this.more.hidden = next === null;
       this.failed = false;
       this.note.textContent = this.list.children.length ? '' : this.prefix ? 'No key begins with that.' : 'There are no keys.';

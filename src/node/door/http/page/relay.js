@@ -61,11 +61,8 @@ export async function relayed(url, { method = 'GET', headers, body = '', signal 
   signal?.addEventListener('abort', () => end(call, signal.reason) && sent.then(() => post('')).catch(() => {}));
 
   const next = async (isNeeded) => (await reader.read()).value ?? (isNeeded && Promise.reject(new Error('The connection broke.')));
-  let text = '';
-  while (!text.includes(HEAD_END)) {
-    const chunk = await next(true);
-    text += chunk;
-  }
+  const readHead = async (start) => (start.includes(HEAD_END) ? start : readHead(start + await next(true)));
+  const text = await readHead('');
   const [head] = text.split(HEAD_END, 1);
   let missing = Number(/Content-Length: (\d+)/.exec(head)?.[1] ?? 0);
   const pass = (controller, chunk) => {
