@@ -121,6 +121,9 @@ const TESTS = {
     assert.deepStrictEqual([{}, { awaited: false }, { outcome: 'unavailable' }, { outcome: 'unknown_outcome' }, { outcome: 'condition_failed' }, { outcome: 'not_found' }]
       .map((fields) => labelFor(fields)), ['ok', 'client gone', 'refused', 'unknown', 'failed', 'no change']);
     assert.strictEqual(labelFor({ outcome: 'condition_failed' }, [2, { verb: 'unchanged', blocks: block('pay') }]), 'no change');
+    const copy = [2, { verb: 'unchanged', blocks: block('pay').map((each) => ({ ...each, slot: 9, hash: 'the copy' })) }];
+    assert.deepStrictEqual([labelFor({}, copy), labelFor({ outcome: 'unknown_outcome', slot: 0 }, copy)], ['ok', 'unknown'],
+      'the copy of a retry changes nothing, but the write did');
   },
 
   aPartitionCountsOnceBothEndsReportIt() {

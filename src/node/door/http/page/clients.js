@@ -17,7 +17,7 @@ export function withClient(events, facts) {
     }
     if (verb === 'reply') {
       waiting.splice(waiting.indexOf(id), Number(waiting.includes(id)));
-      Object.assign(event, about(id), { verb: 'Reply', unchanged: facts.unchanged.has(id) });
+      Object.assign(event, about(id), { verb: 'Reply', unchanged: facts.changedNothing(id, event.slot) });
       if (!event.awaited) {
         return [event];
       }

@@ -9,7 +9,7 @@ export class Facts {
     this.blocks = new Map();  // by hash
     this.chain = new Map();  // the hash of the decided block, by slot
     this.decided = new Set();  // hashes
-    this.unchanged = new Set();  // the IDs of the requests that changed no key
+    this.unchanged = new Set();  // "ID SLOT" of the requests that changed no key. The copy of a retry may be among them.
     this.firstDisks = new Map();  // by node: its disk while it was down before its first event
     for (const { verb, id, request, outcome, slot, decided, blocks = [] } of events) {
       if (request) {
@@ -17,7 +17,7 @@ export class Facts {
       }
       // A transaction with `may_put` writes nothing in its else branch.
       if (outcome === 'not_found' || (outcome === 'condition_failed' && this.requests.get(id)?.may_put)) {
-        this.unchanged.add(id);
+        this.unchanged.add(`${id} ${slot}`);
       }
       for (const block of blocks.filter(({ hash }) => hash)) {
         const hash = hashOf(block);
@@ -27,17 +27,19 @@ export class Facts {
           this.decided.add(hash);
         }
         if (verb === 'unchanged') {
-          block.ids.forEach((each) => this.unchanged.add(each));
+          block.ids.forEach((each) => this.unchanged.add(`${each} ${block.slot}`));
         }
       }
     }
   }
 
+  changedNothing(id, slot) { return this.unchanged.has(`${id} ${slot}`); }
+
   /** Returns a summary of the block. It has `requests` only if the first request is recorded, or is the cluster's own. */
   blockOf(hash) {
     const block = this.blocks.get(hash);
     const first = block?.op ? { op: block.op, key: '""' } : this.requests.get(block?.ids[0]);
-    return block && { ...block, requests: first && [first], unchanged: this.unchanged.has(block.ids[0]) };
+    return block && { ...block, requests: first && [first], unchanged: this.changedNothing(block.ids[0], block.slot) };
   }
 
   /** Returns the slot of a decided block with this request, if the recording shows one. */
