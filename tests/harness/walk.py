@@ -469,7 +469,7 @@ class Walk(unittest.TestCase):
             [f"({label})" in step["sentence"] for step in steps].index(True)
             for label in (self.first, last)
         )
-        return steps[begin : end + 1]
+        return steps[begin:end + 1]
 
     def check_same(self, steps, others):
         self.maxDiff = 4000
