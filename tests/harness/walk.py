@@ -74,6 +74,7 @@ class Walk(unittest.TestCase):
             set(),
         )
         self.results = {}  # what the client got, by the write's label
+        self.sent_once = set()  # the labels of the writes whose clients never retry
         self.moments = {}  # what the write's first step must show, by its label
         self.ends = []  # the processes that have ended, in order
         self.numbers = itertools.count(1)
@@ -304,6 +305,8 @@ class Walk(unittest.TestCase):
         value = f"{PREFIX}{next(self.numbers)}"
         label = f"owner={value}"
         self.moments[label] = self.moment()
+        if port in ("http", "etcd"):
+            self.sent_once.add(label)
         seconds = 2 if is_blocked or not self.has_majority else PATIENCE - 15
         self.results[label] = self.send(port, node or self.active[0], value, fails, seconds)
         if then:
@@ -515,6 +518,8 @@ class Walk(unittest.TestCase):
                     self.assertRegex(about[0]["sentence"], "^The client sends a write")
                     self.check_moment(about[0], self.moments[label])
                 self.assertEqual("acknowledges the write" in claims, result == "ok", claims)
+                if label in self.sent_once:
+                    self.assertNotRegex(claims, "sends the same write|answers the client .* unknown")
                 self.assertEqual(
                     bool(re.search(r"answers the client .* changed nothing, because", claims)),
                     result == "failed",

@@ -2,6 +2,10 @@
 run after each action and on the whole recording. tests/acceptance/timeline.py runs these cases and
 longer random walks in a browser."""
 
+import contextlib
+import http.client
+import json
+
 from harness import walk
 
 # On a busy machine, the delayed Accept of a write that should be lost may leave before the crash.
@@ -29,6 +33,25 @@ class TimelineOfWrites(walk.Walk):
             )
         for label in abandoned:
             self.assertIn("the client no longer waits", sentences_of(steps, f"({label})"))
+
+
+class TimelineOfPorts(walk.Walk):
+    def test_a_burst_has_no_gap_and_a_ports_retries_are_not_the_clients(self):
+        self.begin()
+        leader = self.leader()
+        [port] = [each["http_port"] for each in self.status()["members"] if each["id"] == leader]
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port)) as connection:
+            for number in range(100):
+                connection.request("POST", "/put?key=burst", str(number))
+                self.assertTrue(json.load(connection.getresponse())["ok"])
+        self.agree()
+        self.cut((1, 2), (1, 3), (2, 3))
+        refused = [self.write(each, node=leader) for each in ("http", "etcd")]
+        self.heal()
+        steps = self.end()
+        self.assertEqual(sentences_of(steps, "(burst=").count("acknowledges the write"), 100)
+        for label in refused:
+            self.assertEqual(sentences_of(steps, f"({label})").count("The client sends"), 1)
 
 
 class TimelineOfALostWrite(walk.Walk):

@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "api/transmissions.h"
 #include "base/system/clock.h"
 #include "node/observe/trace_details.h"
 #include "node/service/access.h"
@@ -171,7 +172,10 @@ void Trace::NoteReply(const engine::ReturnAddress& to, const api::ReplyBody& bod
   const auto id = open_.extract({to.port, to.connection, to.call_id});
   const auto* const answer = std::get_if<api::Answer>(&body);
   if (!id.empty() && answer != nullptr && Admits(TraceVerb::kReply)) {
-    Keep({.verb = TraceVerb::kReply, .detail = ReplyDetail(id.mapped(), *answer, is_awaited)});
+    // The native port is the first. The others retry a write for their clients.
+    const bool is_retried = to.port != 0 && !api::Transmissions(/*write=*/true).Settles(*answer);
+    Keep({.verb = TraceVerb::kReply,
+          .detail = ReplyDetail(id.mapped(), *answer, is_awaited, is_retried)});
   }
 }
 

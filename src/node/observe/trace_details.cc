@@ -48,12 +48,14 @@ std::string RequestDetail(const std::string& id, const Request& request) {
   return text::Dump({{"id", id}, {"request", json::RequestSummary(request)}});
 }
 
-std::string ReplyDetail(const std::string& id, const api::Answer& answer, bool is_awaited) {
+std::string ReplyDetail(const std::string& id, const api::Answer& answer, bool is_awaited,
+                        bool is_retried) {
   return text::Dump({{"id", id},
                      {"outcome", std::string(CodeName(answer.code))},
                      {"slot", answer.slot},
                      {"reason", answer.message.substr(0, kTracedMessageBytes)},
-                     {"awaited", is_awaited}});
+                     {"awaited", is_awaited},
+                     {"retried", is_retried}});
 }
 
 text::Json StateDetail(const api::StatusReport& report) {

@@ -19,8 +19,9 @@ namespace cairn::node {
 /// All transmissions of a write have the same ID (R10).
 [[nodiscard]] std::string RequestId(ClientId client, Sequence sequence);
 [[nodiscard]] std::string RequestDetail(const std::string& id, const Request& request);
+/// `is_retried`: the reply goes only to a port of the node, which then sends the write again.
 [[nodiscard]] std::string ReplyDetail(const std::string& id, const api::Answer& answer,
-                                      bool is_awaited);
+                                      bool is_awaited, bool is_retried);
 [[nodiscard]] text::Json StateDetail(const api::StatusReport& report);
 /// Requires: the log has the ledger's blocks up to the head's tip.
 [[nodiscard]] text::Json DiskDetail(const replica::LedgerHead& head, const paxos::Log& log);

@@ -30,11 +30,17 @@ Feed::Feed(const HttpFacts* facts, Runner* runner)
              {"trace", Json::array()},
              {"log", Json::array()},
              {"undecided", Json::array()}},
-      trace_(runner,
-             [this] {
-               Send();
-               SendAway();  // A browser discards the unread events of a stream that breaks.
-             }),
+      trace_(
+          runner,
+          [this] {
+            Send();
+            SendAway();  // A browser discards the unread events of a stream that breaks.
+          },
+          [this] {
+            if (std::ranges::all_of(viewers_, &net::http::Exchange::HasRoom)) {
+              Send();
+            }
+          }),
       task_(runner, ThisProgram()) {}
 
 bool Feed::Add(const ExchangePtr& viewer) {

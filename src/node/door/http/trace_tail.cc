@@ -12,6 +12,8 @@ constexpr Micros kWholeTrace = ~Micros{0};
 constexpr std::size_t kEarlierEvents = 100;
 /// About 40 KB of JSON, so that one event of the feed does not disconnect a viewer.
 constexpr std::size_t kTraceTailEvents = 250;
+/// A burst of this many events, or about 500 writes, arrives whole. A lasting load has gaps.
+constexpr std::size_t kBurstEvents = 4000;
 
 }  // namespace
 
@@ -47,9 +49,10 @@ text::Json TraceEventJson(const api::TraceEvent& event) {
   return json;
 }
 
-TraceTail::TraceTail(Runner* runner, std::function<void()> on_crash)
+TraceTail::TraceTail(Runner* runner, std::function<void()> on_crash, std::function<void()> on_burst)
     : loop_(&runner->bridge().loop()),
       on_crash_(std::move(on_crash)),
+      on_burst_(std::move(on_burst)),
       task_(runner, ThisProgram()) {}
 
 void TraceTail::Follow(bool follows) {
@@ -101,6 +104,10 @@ void TraceTail::TakePart(bool has_skipped) {
            {"when", part->crash},
            {"text", "crash: " + part->crash}});
       return on_crash_();
+    }
+    burst_events_ = part->events.empty() && !has_skipped ? 0 : burst_events_ + part->events.size();
+    if (new_.size() >= kTraceTailEvents && burst_events_ <= kBurstEvents) {
+      on_burst_();
     }
   }
   const bool has_more = part != nullptr && part->events.size() == api::kMostTraceEvents &&

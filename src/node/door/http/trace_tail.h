@@ -20,8 +20,9 @@ namespace cairn::door {
 /// For the thread of the runner's loop.
 class TraceTail {
  public:
-  /// The runner must outlive this object. `on_crash` must send the new events at once.
-  TraceTail(Runner* runner, std::function<void()> on_crash);
+  /// The runner must outlive this object. `on_crash` must send the new events at once, and
+  /// `on_burst` may do so.
+  TraceTail(Runner* runner, std::function<void()> on_crash, std::function<void()> on_burst);
 
   /// Starts or stops the polling.
   void Follow(bool follows);
@@ -39,6 +40,8 @@ class TraceTail {
 
   net::http::Loop* const loop_;
   const std::function<void()> on_crash_;
+  const std::function<void()> on_burst_;
+  std::size_t burst_events_ = 0;  // The events since the last poll that found none.
   std::deque<text::Json> earlier_;
   std::deque<text::Json> new_;
   std::uint64_t added_ = 0;

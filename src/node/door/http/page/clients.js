@@ -5,19 +5,27 @@ export const CLIENT = -1;
 /** Returns the events with those of the client between them. Each step of a write has its `id`, and its summary as `write`. */
 export function withClient(events, facts) {
   const [open, sent, answered] = [new Map(events.map(({ node }) => [node, []])), new Set(), new Set()];
+  const retried = new Set();  // "NODE ID" of the writes that a node's port repeats for its client
   const about = (id) => ({ id, write: facts.requests.has(id) ? { requests: [facts.requests.get(id)] } : null });
   return events.flatMap((event) => {
     const { node, verb, id, time } = event;
     const waiting = open.get(node);
+    if (retried.has(`${node} ${id}`) && (verb === 'request' || (event.retried && event.awaited))) {
+      return [];
+    }
     if (verb === 'request') {
-      const request = { ...about(id), node: CLIENT, verb: 'Request', to: node, time, isRetry: sent.has(id), arrival: event };
+      const request = { id, write: event.request ? { requests: [event.request] } : null, node: CLIENT, verb: 'Request', to: node, time, isRetry: sent.has(id), arrival: event };
       sent.add(id);
       waiting.push(id);
       return [request, Object.assign(event, { verb: 'received', sent: request })];
     }
     if (verb === 'reply') {
-      waiting.splice(waiting.indexOf(id), Number(waiting.includes(id)));
       Object.assign(event, about(id), { verb: 'Reply', unchanged: facts.changedNothing(id, event.slot) });
+      waiting.splice(waiting.indexOf(id), Number(waiting.includes(id)));
+      if (event.retried && event.awaited) {
+        retried.add(`${node} ${id}`);
+        return [event];
+      }
       if (!event.awaited) {
         return [event];
       }

@@ -44,7 +44,10 @@ const CHANGES = {
   },
 };
 
-function describeReply({ outcome, unchanged, slot, reason, awaited, write }) {
+function describeReply({ outcome, unchanged, slot, reason, awaited, retried, write }) {
+  if (retried && awaited) {
+    return ['unanswered', 'retries', `can't complete the write${named(write)} yet: ${visible(reason)}. It tries again by itself until the request over HTTP times out`];
+  }
   const decided = `decided in slot ${count(slot)}`;
   const failure = outcome === 'condition_failed' ? 'its condition has failed' : visible(reason);
   const [label, result] = unchanged ? ['no change', `changed nothing${failure && `, because ${failure}`}. Its block is ${decided} all the same`]
