@@ -314,8 +314,7 @@ void WatchStream::TakeChanges(Watch* watch, std::size_t grant) {
   Send(watch->id, std::min(last, StoreRevision()), &message);
   Reach(watch, last);
   watch->last_message = now;
-  // A pause pays only while writes go on, whose events it can gather.
-  const Micros pause = last < StoreRevision() ? port_->watches.pace.Next(now) : 0;
+  const Micros pause = port_->watches.pace.Next(now);
   if (bytes > kSmallMessageBytes / 2) {
     Stall(watch, bytes);  // Its next message probably needs a reservation.
   } else if (pause == 0 || barrier_) {
