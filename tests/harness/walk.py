@@ -519,7 +519,7 @@ class Walk(unittest.TestCase):
                     self.check_moment(about[0], self.moments[label])
                 self.assertEqual("acknowledges the write" in claims, result == "ok", claims)
                 if label in self.sent_once:
-                    self.assertNotRegex(claims, "sends the same write|answers the client .* unknown")
+                    self.assertNotRegex(claims, "sends the same|answers the client .* unknown")
                 self.assertEqual(
                     bool(re.search(r"answers the client .* changed nothing, because", claims)),
                     result == "failed",

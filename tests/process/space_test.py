@@ -209,9 +209,14 @@ class PruningOfFullDisks(Writes, ProcessTest):
 
     def fill(self, leave):
         self.cluster.settle()
-        for disk in self.disks:
-            disk.fill(leave)
-        wait_until("all are full", lambda: all(n["full"] for n in self.cluster.status()["nodes"]))
+
+        def are_full():
+            for disk in self.disks:
+                if disk.free() > leave:  # A compaction may free space after the first fill.
+                    disk.fill(leave)
+            return all(node["full"] for node in self.cluster.status()["nodes"])
+
+        wait_until("all are full", are_full)
         wait_until("writes are refused", lambda: not self.takes_writes())
 
     def takes_writes(self):
