@@ -108,13 +108,13 @@ TEST_F(ClientTest, FollowsTheHintOfALeaderAtOnce) {
 TEST_F(ClientTest, PausesLongerAndLongerWhileNobodyCanServe) {
   int refusals = 0;
   fake_.SetAnswers([&refusals](const api::CallBody&) {
-    return ++refusals <= 6 ? FakeCluster::NoMajority() : FakeCluster::Ok(12);
+    return ++refusals <= 9 ? FakeCluster::NoMajority() : FakeCluster::Ok(12);
   });
   const Micros before = fake_.now;
   EXPECT_TRUE(client_.Put("k", "v").ok());
-  EXPECT_EQ(fake_.order, (std::vector<NodeId>{1, 2, 3, 4, 5, 1, 2}));
-  // 20 + 40 + 80 + 160 + 200 + 200 ms.
-  EXPECT_EQ(fake_.now - before, 700'000U);
+  EXPECT_EQ(fake_.order, (std::vector<NodeId>{1, 2, 3, 4, 5, 1, 2, 3, 4, 5}));
+  // 2 + 4 + 8 + 16 + 32 + 64 + 128 + 200 + 200 ms.
+  EXPECT_EQ(fake_.now - before, 654'000U);
 }
 
 TEST_F(ClientTest, TwoNodesThatNameEachOtherAreNotAskedWithoutAPause) {

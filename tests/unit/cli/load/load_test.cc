@@ -84,7 +84,7 @@ TEST_F(LoadTest, ARefusalIsNoSuccessAndIsSentAgainWithItsSequence) {
   EXPECT_EQ(result.Errors(), 0U);
   EXPECT_GT(result.operations, 0U);
   EXPECT_NEAR(static_cast<double>(result.retries), static_cast<double>(result.operations), 7);
-  EXPECT_GE(result.latency.Percentile(0), 30'000U) << "the time of an operation has its retries";
+  EXPECT_GE(result.latency.Percentile(0), 22'000U) << "the time of an operation has its retries";
 }
 
 TEST_F(LoadTest, ALeaderThatIsNamedIsAskedNext) {

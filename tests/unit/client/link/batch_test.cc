@@ -111,7 +111,7 @@ TEST_F(BatchTest, WritesWithoutAnAnswerAreUnknownAndReadsAreNot) {
 TEST_F(BatchTest, AnAnswerThatComesInThePauseSettlesItsOperation) {
   fake_.SetAnswers([](const api::CallBody&) { return FakeCluster::NoMajority(); });
   fake_.nodes[1].answer = [](const api::CallBody&) { return FakeCluster::Ok(77); };
-  fake_.nodes[1].delay = Options{}.try_timeout + 10'000;
+  fake_.nodes[1].delay = Options{}.try_timeout + 1'000;
   const auto results = Run(Puts(3));
   EXPECT_EQ(CountOf(Code::kOk, results), 3U);
   EXPECT_EQ(results[2].slot, 77U);
