@@ -1,10 +1,9 @@
 // Fetches the receipt of a version or the proof of a key, verifies it in the browser, and offers it as a file.
 
 import { encoded, h, put } from './dom.js';
-import { describe, verify } from './verify.mjs';
 
 /** The page trusts its own cluster, so it accepts each recovery that the proof names. */
-async function verifyWithRecoveries(file, clusterKey) {
+async function verifyWithRecoveries(verify, file, clusterKey) {
   for (const recoveries = []; ;) {
     try {
       return { proven: await verify(file, clusterKey, recoveries), recoveries };
@@ -18,8 +17,9 @@ async function verifyWithRecoveries(file, clusterKey) {
 }
 
 async function verdictOn(file, clusterKey) {
+  const { describe, verify } = await import('./verify.mjs');  // Most visitors never need it.
   try {
-    const { proven, recoveries } = await verifyWithRecoveries(file, clusterKey);
+    const { proven, recoveries } = await verifyWithRecoveries(verify, file, clusterKey);
     const lines = [...describe(proven), ['cluster key', clusterKey], ...recoveries.map((name) => ['recovery', name])];
     return [h('b', {}, 'Verified in this browser.'), h('dl', {}, lines.map(([label, line]) => [h('dt', {}, label), h('dd', {}, line)]))];
   } catch (error) {
