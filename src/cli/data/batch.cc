@@ -53,7 +53,8 @@ struct Sent {
 struct BatchLine {
   client::Operation operation;
   std::vector<std::string> keys;
-  bool runs_alone = false;  // It has a range, or an empty line follows it.
+  bool runs_alone = false;  // It has a range.
+  bool ends_round = false;  // An empty line follows it.
   Sent sent = {};
 };
 
@@ -326,7 +327,7 @@ class BatchRun {
     }
     if (text::Trim(given.text).empty()) {
       if (!held_.empty()) {
-        held_.back().runs_alone = true;
+        held_.back().ends_round = true;
       }
       return Flush();
     }
@@ -415,7 +416,7 @@ class BatchRun {
     bytes_ += line.operation.key.size() + line.operation.value.size();
     keys_.insert(line.keys.begin(), line.keys.end());
     operations_.push_back(std::move(line.operation));
-    return line.runs_alone ? Flush() : Status::Ok();
+    return line.runs_alone || line.ends_round ? Flush() : Status::Ok();
   }
 
   /// Repeats each put whose exported lease does not exist, with a new lease of the same duration.
