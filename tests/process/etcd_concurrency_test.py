@@ -183,13 +183,14 @@ class EtcdPagedLists(_ConcurrencyCase):
 
     def test_pages_show_one_revision_after_a_delete_that_is_too_large_for_the_undo_log(self):
         keys = [f"list/{number:02}" for number in range(30)]
-        self.prepare(keys + [f"list0/{number}" for number in range(1000)])
+        # The undo log holds 16,384 changes.
+        self.prepare(keys + [f"list0/{number}" for number in range(17000)])
 
         def change(number):
             self.put(f"list/{number}5-created", "new")
             if number == 0:
                 span = {"key": encoded(keys[10]), "range_end": encoded("list1")}
-                self.assertEqual(self.ask("kv/deleterange", span)["deleted"], "1020")
+                self.assertEqual(self.ask("kv/deleterange", span)["deleted"], "17020")
 
         self.assert_list_shows_one_revision(keys, change)
         self.assertTrue(self.version_indexes(), "the test must go beyond the undo log")
