@@ -7,6 +7,7 @@
 #include "api/lease.h"
 #include "api/transaction_format.h"
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 
 namespace cairn::api {
 namespace {
@@ -91,9 +92,7 @@ Status CheckOperation(Op op, std::string_view key, std::string_view value) {
   if (row == nullptr || !row->of_clients) {
     return Status::Denied("\"" + NameOf(op) + "\" is not a client operation");
   }
-  if (Status status = row->has_key ? CheckKey(key) : Status::Ok(); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(row->has_key ? CheckKey(key) : Status::Ok());
   if (!row->has_key && !key.empty()) {
     return Status::Usage("a " + NameOf(op) + " has no key of its own");
   }
@@ -108,9 +107,7 @@ Status CheckOperation(Op op, std::string_view key, std::string_view value) {
 }
 
 Status CheckRequest(const Request& request) {
-  if (Status status = CheckOperation(request.op, request.key, request.value); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(CheckOperation(request.op, request.key, request.value));
   return request.client != 0 && request.sequence != 0
              ? Status::Ok()
              : Status::Usage("a write needs a client id and a sequence number, both above 0");

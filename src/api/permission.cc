@@ -63,9 +63,7 @@ Status CheckSpan(const Caller& caller, const KeySpan& span) {
 /// All comparisons and both branches: what is not done tells something, too.
 Status CheckParts(const Caller& caller, const Transaction& transaction) {
   for (const Compare& compare : transaction.compares) {
-    if (Status status = CheckSpan(caller, compare.keys); !status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(CheckSpan(caller, compare.keys));
   }
   for (const std::vector<TxnOperation>* branch : {&transaction.then, &transaction.otherwise}) {
     for (const TxnOperation& operation : *branch) {
@@ -80,9 +78,7 @@ Status CheckParts(const Caller& caller, const Transaction& transaction) {
             }
           },
           operation);
-      if (!status.ok()) {
-        return status;
-      }
+      CAIRN_RETURN_IF_ERROR(status);
     }
   }
   return Status::Ok();
@@ -184,9 +180,7 @@ class Judge {
   Status operator()(const Write& call) const {
     const Request& request = call.request;
     const std::string name = NameOf(request.op);
-    if (Status status = NeedWriter(name); !status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(NeedWriter(name));
     if (IsTransaction(request.op)) {
       return CheckEncoded(request.value);
     }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 
 namespace cairn::api {
 namespace {
@@ -47,15 +48,11 @@ Status CheckKeysOf(const TxnOperation& operation) {
 
 Status CheckKeys(const Transaction& transaction) {
   for (const Compare& compare : transaction.compares) {
-    if (Status status = CheckSpan(compare.keys); !status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(CheckSpan(compare.keys));
   }
   for (const auto* branch : {&transaction.then, &transaction.otherwise}) {
     for (const TxnOperation& operation : *branch) {
-      if (Status status = CheckKeysOf(operation); !status.ok()) {
-        return status;
-      }
+      CAIRN_RETURN_IF_ERROR(CheckKeysOf(operation));
     }
   }
   return Status::Ok();
@@ -189,9 +186,7 @@ Status CheckTransaction(const Transaction& transaction) {
                          " comparisons or operations in one list, the limit is " +
                          std::to_string(kMaxTxnOperations));
   }
-  if (Status status = CheckKeys(transaction); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(CheckKeys(transaction));
   return WritesTwice(transaction.then, false) || WritesTwice(transaction.otherwise, false)
              ? Status::Usage("a transaction puts one key twice")
              : Status::Ok();

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <system_error>
 
+#include "base/common/return_if_error.h"
 #include "cli/offline/backup_files.h"
 #include "cli/offline/file_source.h"
 #include "formats/backup/format.h"
@@ -22,9 +23,7 @@ Result<FileKind> KindOfFile(const std::string& path) {
                : FileKind::kUnknown;
   }
   const Result<std::string> peeked = offline::PeekFile(path);
-  if (!peeked.ok()) {
-    return peeked.status();
-  }
+  CAIRN_RETURN_IF_ERROR(peeked.status());
   std::string front = peeked.value();
   // Skips a byte order mark and indentation. UTF-16 passes too, and the proof's reader refuses it.
   std::erase_if(front, [](unsigned char byte) { return byte <= ' ' || byte > '~'; });

@@ -8,6 +8,7 @@
 #include <iostream>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/system/file.h"
 #include "base/text/duration.h"
 #include "base/text/text.h"
@@ -48,9 +49,7 @@ Result<Micros> TimeoutOf(const GlobalOptions& global) {
 
 Result<config::Cluster> ClusterOf(const GlobalOptions& global) {
   const Result<std::string> path = config::FindClusterFileToAsk(global.config);
-  if (!path.ok()) {
-    return path.status();
-  }
+  CAIRN_RETURN_IF_ERROR(path.status());
   Result<config::Cluster> cluster = config::LoadCluster(path.value());
   return cluster.ok() ? config::WithClientKey(std::move(cluster).value(), global.key)
                       : std::move(cluster);

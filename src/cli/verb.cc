@@ -3,6 +3,7 @@
 #include <ostream>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "cli/terminal/command_line.h"
 #include "config/find_cluster_file.h"
 
@@ -43,23 +44,17 @@ int RunInConsole(const Context& context, const std::string& name, NodeId node,
 
 Result<std::unique_ptr<client::Client>> OpenClient(const Context& context, NodeId node) {
   Result<config::Cluster> loaded = ClusterOf(*context.global);
-  if (!loaded.ok()) {
-    return loaded.status();
-  }
+  CAIRN_RETURN_IF_ERROR(loaded.status());
   config::Cluster cluster = std::move(loaded).value();
   client::Options options;
   const Result<Micros> timeout = TimeoutOf(*context.global);
-  if (!timeout.ok()) {
-    return timeout.status();
-  }
+  CAIRN_RETURN_IF_ERROR(timeout.status());
   options.timeout = timeout.value();
   client::Environment environment = context.streams.environment(cluster);
   auto client =
       std::make_unique<client::Client>(std::move(cluster), options, std::move(environment));
   if (node != 0) {
-    if (Status status = client->FindNode(node); !status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(client->FindNode(node));
     client->Prefer(node);
   }
   return client;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "client/link/wait_times.h"
 #include "client/roll.h"
 #include "core/chain/block_format.h"
@@ -24,9 +25,7 @@ Status CheckPart(NodeId node, const api::ChainPart& part, const BlockPtr& previo
                                " belongs; run `cairn verify` on its directory");
     }
     if (before != nullptr) {
-      if (Status status = chain::VerifyLink(*before, *block); !status.ok()) {
-        return status;
-      }
+      CAIRN_RETURN_IF_ERROR(chain::VerifyLink(*before, *block));
     }
     before = block;
     ++next;
@@ -36,22 +35,16 @@ Status CheckPart(NodeId node, const api::ChainPart& part, const BlockPtr& previo
 
 Result<NodeId> FirstThatAnswers(Client& client) {
   const auto reports = AwaitReports(client, [](const api::StatusReport&) { return true; });
-  if (!reports.ok()) {
-    return reports.status();
-  }
+  CAIRN_RETURN_IF_ERROR(reports.status());
   return ReportOf(reports.value(), client.preferred()) != nullptr ? client.preferred()
                                                                   : reports->front().node;
 }
 
 Result<api::FaultDone> SendCommand(Client& client, NodeId node, const api::CallBody& call) {
-  if (Status status = client.FindNode(node); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(client.FindNode(node));
   // A fault is sent once, and only to a node that answers: a queued one would hit the node's next
   // life.
-  if (Status status = client.Hello(node); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(client.Hello(node));
   return Expect<api::FaultDone>(client.Ask(node, call, false));
 }
 
@@ -93,9 +86,7 @@ Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::opt
                  const std::function<void(const Block&, Slot)>& visit) {
   const bool any_node = node == 0;
   const Result<NodeId> chosen = any_node ? FirstThatAnswers(client) : Result<NodeId>(node);
-  if (Status known = any_node ? chosen.status() : client.FindNode(node); !known.ok()) {
-    return known;
-  }
+  CAIRN_RETURN_IF_ERROR(any_node ? chosen.status() : client.FindNode(node));
   node = chosen.value();
   Slot first = from.value_or(0);
   if (to && *to < first) {
@@ -136,9 +127,7 @@ Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::opt
                                     ": " + part.status().message() + "; continue from slot " +
                                     std::to_string(base)};
     }
-    if (!part.ok()) {
-      return part.status();
-    }
+    CAIRN_RETURN_IF_ERROR(part.status());
     if (previous == nullptr) {
       last = std::min(to.value_or(part->tip), part->tip);
       if (part->tip < first) {
@@ -147,9 +136,7 @@ Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::opt
                                 std::to_string(part->tip));
       }
     }
-    if (Status status = CheckPart(node, part.value(), previous, next); !status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(CheckPart(node, part.value(), previous, next));
     for (const BlockPtr& block : part->blocks) {
       visit(*block, part->decided);
     }
@@ -175,9 +162,7 @@ Result<api::FaultDone> Reload(Client& client, NodeId node) {
 
 Result<std::string> FaultLink(Client& client, api::FaultCall::Kind kind, NodeId a, NodeId b) {
   for (const NodeId node : {a, b}) {
-    if (Status status = client.FindNode(node); !status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(client.FindNode(node));
   }
   if (a == b) {
     return Status::Usage("a link has two ends; name two different nodes");
@@ -190,12 +175,8 @@ Result<std::string> FaultLink(Client& client, api::FaultCall::Kind kind, NodeId 
 }
 
 Result<std::string> FailProcess(Client& client, NodeId node) {
-  if (Status status = client.FindNode(node); !status.ok()) {
-    return status;
-  }
-  if (Status status = client.Hello(node); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(client.FindNode(node));
+  CAIRN_RETURN_IF_ERROR(client.Hello(node));
   const Result<api::FaultDone> done = Expect<api::FaultDone>(
       client.Ask(node, api::FaultCall{api::FaultCall::Kind::kFailProcess, 0, 0, 0}, false));
   Link& link = client.link(node);

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "client/admin.h"
 #include "client/roll.h"
@@ -35,9 +36,7 @@ struct FaultSender {
 
   Status FindRunning() {
     const auto reports = AwaitReports(*client, [](const api::StatusReport&) { return true; });
-    if (!reports.ok()) {
-      return reports.status();
-    }
+    CAIRN_RETURN_IF_ERROR(reports.status());
     for (const config::NodeAddress& node : client->nodes()) {
       if (const api::StatusReport* report = ReportOf(reports.value(), node.id)) {
         running[node.id] = *report;
@@ -77,9 +76,7 @@ struct FaultSender {
 
 Result<std::string> Partition(Client& client, const std::vector<NodeId>& nodes) {
   FaultSender sender{&client};
-  if (Status found = sender.FindRunning(); !found.ok()) {
-    return found;
-  }
+  CAIRN_RETURN_IF_ERROR(sender.FindRunning());
   std::set<NodeId> members;
   for (const config::NodeAddress& node : client.nodes()) {
     members.insert(node.id);
@@ -109,9 +106,7 @@ Result<std::string> Partition(Client& client, const std::vector<NodeId>& nodes) 
 
 Result<std::string> Heal(Client& client) {
   FaultSender sender{&client};
-  if (Status found = sender.FindRunning(); !found.ok()) {
-    return found;
-  }
+  CAIRN_RETURN_IF_ERROR(sender.FindRunning());
   const std::map<NodeId, api::StatusReport> before = sender.running;
   std::string report;
   std::set<std::pair<NodeId, FaultKind>> ended;

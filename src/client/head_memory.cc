@@ -10,6 +10,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "base/system/file.h"
 #include "base/system/ownership.h"
@@ -158,14 +159,10 @@ std::uint64_t HeadMemory::SizeOf(const std::string& cluster_key) const {
 Result<HeadMemory::Met> HeadMemory::Check(const std::optional<Hash>& formed, chain::Trusted trusted,
                                           const std::string& file) const {
   Result<chain::Proof> proof = chain::ParseProof(file);
-  if (!proof.ok()) {
-    return proof.status();
-  }
+  CAIRN_RETURN_IF_ERROR(proof.status());
   if (trusted.cluster_key.empty()) {
     Result<std::string> key = KeyOf(formed);
-    if (!key.ok()) {
-      return key.status();
-    }
+    CAIRN_RETURN_IF_ERROR(key.status());
     trusted.cluster_key = std::move(key).value();
   }
   const bool first_use = trusted.cluster_key.empty();
@@ -173,23 +170,17 @@ Result<HeadMemory::Met> HeadMemory::Check(const std::optional<Hash>& formed, cha
     trusted.cluster_key = chain::ClaimedBy(proof.value()).cluster_key;
   }
   const Result<std::optional<Known>> known = Recall(trusted.cluster_key);
-  if (!known.ok()) {
-    return known.status();
-  }
+  CAIRN_RETURN_IF_ERROR(known.status());
   if (known.value()) {
     // The user accepted these when the head was kept.
     trusted.recoveries.merge(chain::ClaimedBy(known.value()->proof).recoveries);
   }
   Result<chain::Proven> proven = chain::CheckProof(proof.value(), trusted);
-  if (!proven.ok()) {
-    return proven.status();
-  }
+  CAIRN_RETURN_IF_ERROR(proven.status());
   const Result<std::string> news = SetAsideWhatIsCut(proof.value(), trusted, known.value());
   const Result<Comparison> compared =
       news.ok() ? Compare(proof.value(), proven.value()) : news.status();
-  if (!compared.ok()) {
-    return compared.status();
-  }
+  CAIRN_RETURN_IF_ERROR(compared.status());
   if (compared->kinship == chain::Kinship::kForked) {
     return ForkStatus(compared.value(), proven.value());
   }
@@ -229,9 +220,7 @@ Result<std::string> HeadMemory::SetAsideWhatIsCut(const chain::Proof& proof,
     }
     const Result<std::string> words = SetAside(*known, *restored);
     Result<std::optional<Known>> next = words.ok() ? Recall(trusted.cluster_key) : words.status();
-    if (!next.ok()) {
-      return next.status();
-    }
+    CAIRN_RETURN_IF_ERROR(next.status());
     news = news.empty() ? words.value() : news;
     known = std::move(next).value();
   }
@@ -277,9 +266,7 @@ std::string HeadMemory::RestoreBetween(const chain::Proof& proof, const chain::P
 Result<std::optional<HeadMemory::Known>> HeadMemory::Recall(const std::string& cluster_key) const {
   const std::string path = PathOf(cluster_key);
   const Result<std::string> bytes = directory_.empty() ? std::string() : Read(path);
-  if (!bytes.ok()) {
-    return bytes.status();
-  }
+  CAIRN_RETURN_IF_ERROR(bytes.status());
   if (bytes.value().empty()) {
     return std::optional<Known>();
   }
@@ -308,9 +295,7 @@ Status HeadMemory::AddRecoveries(chain::Trusted* trusted) const {
 Result<HeadMemory::Comparison> HeadMemory::Compare(const chain::Proof& proof,
                                                    const chain::Proven& proven) const {
   const Result<std::optional<Known>> recalled = Recall(proven.head.head.origin);
-  if (!recalled.ok()) {
-    return recalled.status();
-  }
+  CAIRN_RETURN_IF_ERROR(recalled.status());
   const std::optional<Known>& known = recalled.value();
   if (!known) {
     return Comparison{};
@@ -337,9 +322,7 @@ Status HeadMemory::Take(const chain::Proof& proof, const chain::Proven& proven,
   // Two clients must not replace the larger of two heads by the smaller one.
   const Lock lock(*this, origin);
   const Result<Comparison> compared = Compare(proof, proven);
-  if (!compared.ok()) {
-    return compared.status();
-  }
+  CAIRN_RETURN_IF_ERROR(compared.status());
   const Comparison& known = compared.value();
   if (known.kinship == chain::Kinship::kForked) {
     return ForkStatus(known, proven);

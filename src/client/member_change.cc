@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "api/readiness.h"
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "client/link/wait_times.h"
 #include "client/obstacle.h"
@@ -75,9 +76,7 @@ class FollowedChange {
   Status Prepare() {
     Status status = CheckMemberId(order_.node);
     status = status.ok() ? AwaitRoll(client_, &roll_) : status;
-    if (!status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(status);
     call_ = {.kind = CallKindOf(order_.kind),
              .node = order_.node,
              .slot = roll_.decided,

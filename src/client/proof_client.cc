@@ -6,6 +6,7 @@
 
 #include "api/operation.h"
 #include "api/ops/find_write.h"
+#include "base/common/return_if_error.h"
 
 namespace cairn::client {
 namespace {
@@ -15,9 +16,7 @@ constexpr int kMaxConfirmedRenewals = 64;
 
 /// Adds to the result what the check of an earlier proof has found out for the user.
 Result<HeadMemory::Met> WithNewsOf(const HeadMemory::Met& earlier, Result<HeadMemory::Met> result) {
-  if (!result.ok()) {
-    return result;
-  }
+  CAIRN_RETURN_IF_ERROR(result.status());
   HeadMemory::Met met = std::move(result).value();
   const std::string later = std::exchange(met.news, earlier.news);
   met.AddNews(later);
@@ -59,9 +58,7 @@ Status ProofClient::CheckContinues(const std::string& file) {
 }
 
 Result<HeadMemory::Met> ProofClient::Check(const std::string& file, int depth) {
-  if (Status status = audit_ && depth == 0 ? CheckContinues(file) : Status::Ok(); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(audit_ && depth == 0 ? CheckContinues(file) : Status::Ok());
   Result<HeadMemory::Met> checked = memory_.Check(client_->formed(), trusted_, file);
   if (checked.status().code() == Code::kIntegrity && depth < kMaxConfirmedRenewals) {
     checked = ConfirmRenewal(file, depth, checked.status());
@@ -109,9 +106,7 @@ Result<HeadMemory::Met> ProofClient::HeadSince(Slot slot, std::uint64_t older) {
 Result<HeadMemory::Met> ProofClient::Head(Slot slot) {
   const Result<std::string> key =
       trusted_.cluster_key.empty() ? memory_.KeyOf(client_->formed()) : trusted_.cluster_key;
-  if (!key.ok()) {
-    return key.status();
-  }
+  CAIRN_RETURN_IF_ERROR(key.status());
   // The first answer says which cluster this is, and whether a restore has cut what is remembered.
   const std::uint64_t guess = memory_.SizeOf(key.value());
   Result<HeadMemory::Met> met = HeadSince(slot, guess);
@@ -133,14 +128,10 @@ Result<HeadMemory::Met> ProofClient::Head(Slot slot) {
                                         memory_.PathOf(origin) +
                                         "; if you expect that, move this file away");
   }
-  if (!met.ok()) {
-    return met;
-  }
+  CAIRN_RETURN_IF_ERROR(met.status());
   HeadMemory::Met head = std::move(met).value();
   std::string warning;
-  if (Status taken = memory_.Take(head.proof, head.proven, &warning); !taken.ok()) {
-    return taken;
-  }
+  CAIRN_RETURN_IF_ERROR(memory_.Take(head.proof, head.proven, &warning));
   head.AddNews(warning);
   head.is_incomplete = !warning.empty();
   return head;
@@ -234,9 +225,7 @@ Result<HeadMemory::Met> ProofClient::Refresh(const chain::Proof& receipt) {
   const OperationResult result = client_->Prove(call);
   Result<chain::Proof> block =
       result.ok() ? chain::ParseProof(result.value) : Status(result.code, result.message);
-  if (!block.ok()) {
-    return block.status();
-  }
+  CAIRN_RETURN_IF_ERROR(block.status());
   chain::Proof renewed = std::move(block).value();
   renewed.request = receipt.request;
   Result<HeadMemory::Met> met = Check(FormatProof(renewed), 0);
@@ -251,9 +240,7 @@ Result<HeadMemory::Met> ProofClient::Refresh(const chain::Proof& receipt) {
 
 Result<HeadMemory::Met> ProofClient::ReceiptAt(const std::string& key, Revision at,
                                                bool hash_only) {
-  if (Status valid = api::CheckKey(key); !valid.ok()) {
-    return valid;
-  }
+  CAIRN_RETURN_IF_ERROR(api::CheckKey(key));
   ops::FindWrite write(key, at, Client::kTerms);
   if (const OperationResult result = client_->Drive(write, [] { return true; }); !result.ok()) {
     return Status(result.code, result.message);

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/text/duration.h"
 #include "base/text/mistake.h"
 #include "base/text/text.h"
@@ -135,9 +136,7 @@ Result<RetentionPolicy> ParsePolicy(std::string_view word, bool drop_hashes) {
   // A part of a second counts as a whole one: no block goes earlier than was asked.
   const RetentionPolicy policy{Kind::kPeriod, *period / kSecond + (*period % kSecond == 0 ? 0 : 1),
                                drop_hashes};
-  if (Status status = CheckPolicy(policy); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(CheckPolicy(policy));
   return policy;
 }
 

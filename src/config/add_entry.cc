@@ -84,9 +84,7 @@ Result<PlannedEntry> WithKeyOfNode(const Cluster& file, NodeAddress node) {
   std::error_code error;
   if (std::filesystem::exists(std::filesystem::symlink_status(path, error))) {
     const Result<keys::KeyFile> key = keys::LoadKeyFile(path);
-    if (!key.ok()) {
-      return key.status();
-    }
+    CAIRN_RETURN_IF_ERROR(key.status());
     if (file.Find(node.id) != nullptr && node.key != key->link.public_key) {
       return Status::Usage(path.string() + " is not the key that " + file.path +
                            " has for this node; put the node's present key there, or delete that "
@@ -111,9 +109,7 @@ Result<std::string> WriteCredential(const std::string& cluster_file, const std::
   const system::FileDescriptor lock = LockClusterFile(cluster_file);
   const Result<Cluster> file = LoadClusterWithKeys(cluster_file);
   ClusterEditor editor;
-  if (Status opened = file.ok() ? editor.Open(file->path) : file.status(); !opened.ok()) {
-    return opened;
-  }
+  CAIRN_RETURN_IF_ERROR(file.ok() ? editor.Open(file->path) : file.status());
   const Result<std::string> change =
       keys::IsNameOfANode(name)
           ? PlanNodeKey(file.value(), name, setting, value, &editor)
@@ -125,9 +121,7 @@ Result<std::string> WriteCredential(const std::string& cluster_file, const std::
 Status CheckClientTable(const std::string& table) {
   const std::string source = "the new [[client]] table";
   const Result<toml::table> root = ParseToml(table, source);
-  if (!root.ok()) {
-    return root.status();
-  }
+  CAIRN_RETURN_IF_ERROR(root.status());
   return ReadClients(root.value(), TableReader(source, table), {}, /*has_authority=*/false)
       .status();
 }
@@ -176,9 +170,7 @@ Status WriteNodeEntry(const std::string& cluster_file, const NodeAddress& node,
   ClusterEditor editor;
   Status status = file.ok() ? editor.Open(file->path) : file.status();
   status = status.ok() ? editor.SetInCluster("key", cluster_key) : status;
-  if (!status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(status);
   if (file->Find(node.id) == nullptr) {
     editor.Append(FormatNode(node, file.value()));
   } else {

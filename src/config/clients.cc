@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 #include "base/keys/key_file.h"
 #include "base/text/lines.h"
 #include "base/text/text.h"
@@ -19,9 +20,7 @@ constexpr const char* kTable = "a [[client]]";
 Result<api::Role> ReadRole(const toml::table& table, const TableReader& reader) {
   const std::string expected = "\"reader\", \"writer\" or \"admin\"";
   const Result<std::string> name = reader.Need<std::string>(table, kTable, "role", expected);
-  if (!name.ok()) {
-    return name.status();
-  }
+  CAIRN_RETURN_IF_ERROR(name.status());
   for (const api::Role role : {api::Role::kReader, api::Role::kWriter, api::Role::kAdmin}) {
     if (text::Lower(text::Trim(name.value())) == api::NameOf(role)) {
       return role;
@@ -91,24 +90,17 @@ Result<Hash> ReadToken(const toml::table& table, const TableReader& reader) {
 }
 
 Result<Client> ReadClient(const toml::table& table, const TableReader& reader, bool has_authority) {
-  if (Status status = reader.CheckKeys(
-          table, kTable,
-          {"name", "key", "role", "prefixes", "read_prefixes", "append_prefixes", "token_sha256"});
-      !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(reader.CheckKeys(
+      table, kTable,
+      {"name", "key", "role", "prefixes", "read_prefixes", "append_prefixes", "token_sha256"}));
   const Result<std::string> name =
       reader.Need<std::string>(table, kTable, "name", "\"a name for this client\"");
-  if (!name.ok()) {
-    return name.status();
-  }
+  CAIRN_RETURN_IF_ERROR(name.status());
   if (const Status status = keys::CheckName(name.value()); !status.ok()) {
     return reader.Wrong(*table.get("name"), status.message());
   }
   const Result<std::optional<keys::PublicKey>> key = reader.ReadKey(table, kTable);
-  if (!key.ok()) {
-    return key.status();
-  }
+  CAIRN_RETURN_IF_ERROR(key.status());
   if (!key.value() && !has_authority && !table.contains("token_sha256")) {
     return reader.Wrong(table, "client " + Quoted(name.value()) +
                                    " has no key; write key = \"…\", as `cairn keys new " +
@@ -116,20 +108,14 @@ Result<Client> ReadClient(const toml::table& table, const TableReader& reader, b
                                    name.value() + "` to give it a certificate");
   }
   const Result<api::Role> role = ReadRole(table, reader);
-  if (!role.ok()) {
-    return role.status();
-  }
+  CAIRN_RETURN_IF_ERROR(role.status());
   const Result<Hash> token = ReadToken(table, reader);
-  if (!token.ok()) {
-    return token.status();
-  }
+  CAIRN_RETURN_IF_ERROR(token.status());
   const keys::PublicKey own = key.value().value_or(KeyOfName(name.value()));
   api::Caller caller{name.value(), role.value(), {}, keys::AuthorOf(own), token.value()};
   for (const auto& [setting, list] : kPrefixLists) {
     Result<std::vector<std::string>> prefixes = ReadPrefixes(table, setting, caller, reader);
-    if (!prefixes.ok()) {
-      return prefixes.status();
-    }
+    CAIRN_RETURN_IF_ERROR(prefixes.status());
     caller.*list = std::move(prefixes).value();
   }
   return Client{own, std::move(caller)};
@@ -162,9 +148,7 @@ Result<std::vector<Client>> ReadClients(const toml::table& root, const TableRead
       return reader.Wrong(each, "a client must be a table [[client]] with name, key and role");
     }
     Result<Client> client = ReadClient(*each.as_table(), reader, has_authority);
-    if (!client.ok()) {
-      return client.status();
-    }
+    CAIRN_RETURN_IF_ERROR(client.status());
     if (!keys.insert(client->key).second || !names.insert(client->caller.name).second ||
         (!client->caller.token.IsZero() && !tokens.insert(client->caller.token).second)) {
       return reader.Wrong(each, "client " + Quoted(client->caller.name) +

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/text/lines.h"
 #include "config/file_edit.h"
 #include "config/members_file.h"
@@ -44,9 +45,7 @@ Status ClusterEditor::Open(const std::string& path) {
   Result<std::string> bytes = ReadText(path);
   Result<toml::table> root =
       bytes.ok() ? ParseToml(bytes.value(), path) : Result<toml::table>(bytes.status());
-  if (!root.ok()) {
-    return root.status();
-  }
+  CAIRN_RETURN_IF_ERROR(root.status());
   path_ = path;
   bytes_ = std::move(bytes).value();
   root_ = std::move(root).value();

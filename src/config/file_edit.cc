@@ -11,6 +11,7 @@
 #include <system_error>
 #include <tuple>
 
+#include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "base/system/file.h"
 #include "config/cluster.h"
@@ -114,9 +115,7 @@ Status ReplaceText(const std::string& path, const std::string& text) {
 Status ReplaceClusterFile(const std::string& path, const std::string& text,
                           const std::string& old) {
   const Result<std::string> original = ReadText(path);
-  if (!original.ok()) {
-    return original.status();
-  }
+  CAIRN_RETURN_IF_ERROR(original.status());
   const auto approve = [&](const std::string& target, const std::string& draft) {
     // Keys and certificates come one after the other, so the file may still lack some.
     if (const Result<Cluster> read = LoadClusterToGiveKeys(draft); !read.ok()) {

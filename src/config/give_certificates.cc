@@ -10,6 +10,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/keys/authority.h"
 #include "base/keys/node_name.h"
 #include "base/system/clock.h"
@@ -71,9 +72,7 @@ class Certifier {
   Result<GivenCertificates> Give() {
     for (const auto step : {&Certifier::PlanAuthority, &Certifier::PlanNodes,
                             &Certifier::PlanClients, &Certifier::Write}) {
-      if (Status status = (this->*step)(); !status.ok()) {
-        return status;
-      }
+      CAIRN_RETURN_IF_ERROR((this->*step)());
     }
     return given_;
   }
@@ -157,9 +156,7 @@ class Certifier {
         name, {hosts.begin(), hosts.end()}, {now_ - kBackdatedSeconds, given.until}};
     if (old) {
       const Result<std::string> text = ReadText(given.certificate);
-      if (!text.ok()) {
-        return text.status();
-      }
+      CAIRN_RETURN_IF_ERROR(text.status());
       renewed_.emplace_back(given.certificate, authority_->Renew(text.value(), subject));
     } else {
       const keys::CertifiedKey made = authority_->Issue(subject);
@@ -177,9 +174,7 @@ class Certifier {
         Status status = editor_.SetInNode(node.id, "http_cert", "certs/" + name + ".pem");
         status =
             status.ok() ? editor_.SetInNode(node.id, "http_key", "certs/" + name + ".key") : status;
-        if (!status.ok()) {
-          return status;
-        }
+        CAIRN_RETURN_IF_ERROR(status);
       } else if (!Means(node.tls.certificate, name + ".pem")) {
         given_.nodes[node.id] = {node.tls.certificate, node.tls.key,
                                  GivenCertificate::State::kForeign};
@@ -191,9 +186,7 @@ class Certifier {
         hosts.insert(keys::HostInCertificates(host));
       }
       const Result<GivenCertificate> given = PlanCertificate(name, std::move(hosts));
-      if (!given.ok()) {
-        return given.status();
-      }
+      CAIRN_RETURN_IF_ERROR(given.status());
       given_.nodes[node.id] = given.value();
     }
     return Status::Ok();
@@ -221,9 +214,7 @@ class Certifier {
     }
     for (const std::string& name : names) {
       const Result<GivenCertificate> given = PlanCertificate(name, {});
-      if (!given.ok()) {
-        return given.status();
-      }
+      CAIRN_RETURN_IF_ERROR(given.status());
       given_.clients[name] = given.value();
     }
     return Status::Ok();
@@ -276,9 +267,7 @@ class Certifier {
 
 Result<GivenCertificates> GiveCertificates(const std::string& cluster_file,
                                            const CertificateOrder& order) {
-  if (Status status = CheckOrder(order); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(CheckOrder(order));
   const system::FileDescriptor lock = LockClusterFile(cluster_file);
   Result<Cluster> cluster = LoadClusterWithKeys(cluster_file);
   ClusterEditor editor;

@@ -7,6 +7,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/keys/key_file.h"
 #include "base/system/file.h"
 #include "base/text/lines.h"
@@ -70,9 +71,7 @@ Result<GivenKeys> GiveKeys(const std::string& cluster_file) {
   std::error_code error;
   const fs::path target = fs::canonical(cluster_file, error);  // a link stays a link
   const Result<Cluster> cluster = LoadClusterToGiveKeys(error ? cluster_file : target.string());
-  if (!cluster.ok()) {
-    return cluster.status();
-  }
+  CAIRN_RETURN_IF_ERROR(cluster.status());
   if (cluster->has_keys()) {
     return Status::Usage(cluster->path +
                          " has keys already; `cairn keys new NAME` makes one for another client");
@@ -97,9 +96,7 @@ Result<GivenKeys> GiveKeys(const std::string& cluster_file) {
     }
   }
   const Result<std::string> text = ReadText(cluster->path);
-  if (!text.ok()) {
-    return text.status();
-  }
+  CAIRN_RETURN_IF_ERROR(text.status());
   const std::string with_keys = WithKeys(text.value(), public_keys);
   if (with_keys.empty()) {
     return Status::Usage(cluster->path +

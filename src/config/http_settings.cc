@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/system/home.h"
 #include "base/text/text.h"
 #include "config/host.h"
@@ -61,9 +62,7 @@ Result<keys::TlsFiles> ReadTlsFiles(const toml::table& table, const std::string&
   for (const auto& [key, file] :
        {std::pair("http_cert", &files.certificate), std::pair("http_key", &files.key)}) {
     const Result<std::string> path = reader.Need<std::string>(table, name, key, "\"http.pem\"");
-    if (!path.ok()) {
-      return path.status();
-    }
+    CAIRN_RETURN_IF_ERROR(path.status());
     *file = PathFrom(folder, path.value());
   }
   return files;

@@ -5,6 +5,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/keys/credential.h"
 #include "base/system/home.h"
 
@@ -24,13 +25,9 @@ std::string BesideClusterFile(const Cluster& cluster, const std::string& name) {
 
 Result<Cluster> Load(Cluster cluster, const std::string& path) {
   const Result<std::string> meant = system::ExpandHome(path);
-  if (!meant.ok()) {
-    return meant.status();
-  }
+  CAIRN_RETURN_IF_ERROR(meant.status());
   Result<keys::KeyFile> keys = keys::LoadKeyFile(meant.value());
-  if (!keys.ok()) {
-    return keys.status();
-  }
+  CAIRN_RETURN_IF_ERROR(keys.status());
   cluster.own = std::make_shared<const keys::KeyFile>(std::move(keys).value());
   return cluster;
 }
@@ -56,14 +53,10 @@ Result<Cluster> WithNodeKey(Cluster cluster, NodeId node, const std::string& fla
   const Result<std::string> readable = keys::OrCredential(
       named.empty() ? BesideClusterFile(cluster, "node" + std::to_string(node) + ".key") : named,
       keys::kNodeCredential);
-  if (!readable.ok()) {
-    return readable.status();
-  }
+  CAIRN_RETURN_IF_ERROR(readable.status());
   const std::string& path = readable.value();
   Result<Cluster> loaded = Load(std::move(cluster), path);
-  if (!loaded.ok()) {
-    return loaded;
-  }
+  CAIRN_RETURN_IF_ERROR(loaded.status());
   const NodeAddress* address = loaded->Find(node);
   const keys::PublicKey& key = loaded->own->link.public_key;
   return address != nullptr && address->key == key

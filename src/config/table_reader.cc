@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/common/return_if_error.h"
 #include "base/text/lines.h"
 #include "base/text/mistake.h"
 #include "base/text/nearest.h"
@@ -93,9 +94,7 @@ Result<std::optional<keys::PublicKey>> TableReader::ReadKey(const toml::table& t
   }
   const std::string expected = "\"…\", as `cairn keys show FILE` prints it";
   const Result<std::string> text = Need<std::string>(table, table_name, "key", expected);
-  if (!text.ok()) {
-    return text.status();
-  }
+  CAIRN_RETURN_IF_ERROR(text.status());
   const std::optional<keys::PublicKey> key = keys::ParsePublicKey(text.value());
   if (!key) {
     return Wrong(*table.get("key"),

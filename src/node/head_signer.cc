@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "base/system/log_context.h"
 #include "core/chain/head.h"
@@ -97,9 +98,7 @@ Status HeadSigner::RepairStoredHead(Slot size) {
   }
   const Result<std::string> copy = storage::KeepInQuarantine(
       memory_->directory.path(), "head-" + std::to_string(size), stored.value());
-  if (!copy.ok()) {
-    return copy.status();
-  }
+  CAIRN_RETURN_IF_ERROR(copy.status());
   spdlog::warn(
       "the signed head of {} blocks is damaged, and is moved to {}; {}", size, copy.value(),
       is_kept ? "its valid signatures are kept" : "the node fetches it again if proofs need it");

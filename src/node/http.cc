@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "base/text/text.h"
 #include "config/host.h"
@@ -26,9 +27,7 @@ namespace {
 Result<Member> LookUpInFile(const std::string& path, const std::string& host,
                             std::uint16_t peer_port) {
   const Result<config::Cluster> file = config::LoadCluster(path);
-  if (!file.ok()) {
-    return file.status();
-  }
+  CAIRN_RETURN_IF_ERROR(file.status());
   for (const config::NodeAddress& node : file->nodes) {
     if (node.peer_port == peer_port && text::Lower(node.host) == host) {
       return config::MemberOf(node);

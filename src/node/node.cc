@@ -10,6 +10,7 @@
 
 #include "base/common/fatal.h"
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "base/system/log_context.h"
 #include "base/text/text.h"
@@ -44,18 +45,11 @@ constexpr Micros kMeasureEvery = kSecond;
 
 Result<std::unique_ptr<Node>> Node::Open(const config::Cluster& cluster, NodeId self,
                                          DurableState* memory, const Surroundings& surroundings) {
-  if (Status same = ConfirmJoinedKey(memory->directory, memory->recovered.heads.origin);
-      !same.ok()) {
-    return same;
-  }
+  CAIRN_RETURN_IF_ERROR(ConfirmJoinedKey(memory->directory, memory->recovered.heads.origin));
   auto peers = net::PeerNetwork::Open(PeerOptions(cluster, memory->directory.identity()));
-  if (!peers.ok()) {
-    return peers.status();
-  }
+  CAIRN_RETURN_IF_ERROR(peers.status());
   auto door = door::ClientDoor::Open(DoorOptions(cluster, memory->directory.identity()));
-  if (!door.ok()) {
-    return door.status();
-  }
+  CAIRN_RETURN_IF_ERROR(door.status());
   // A node that knows its block 1 takes blocks and calls of no other cluster, even while it has no blocks.
   if (const Hash known = memory->directory.identity().formed.value_or(Hash{}); !known.IsZero()) {
     peers.value()->SetFormed(known);
@@ -330,9 +324,7 @@ Status Node::FaultsAllowed() const {
 bool Node::HasPeer(NodeId node) const { return std::ranges::count(peers_->peers(), node) > 0; }
 
 Result<std::string> Node::ChangeLink(bool cut, NodeId a, NodeId b) {
-  if (Status allowed = FaultsAllowed(); !allowed.ok()) {
-    return allowed;
-  }
+  CAIRN_RETURN_IF_ERROR(FaultsAllowed());
   const NodeId peer = a == self_ ? b : a;
   if ((a != self_ && b != self_) || !HasPeer(peer)) {
     return Status::Usage("a link connects two different nodes of the cluster, and this is node " +
@@ -357,21 +349,15 @@ Result<std::string> Node::ChangeLink(bool cut, NodeId a, NodeId b) {
 }
 
 Status Node::FailProcess() {
-  if (Status allowed = FaultsAllowed(); !allowed.ok()) {
-    return allowed;
-  }
+  CAIRN_RETURN_IF_ERROR(FaultsAllowed());
   driver_.stops().Kill("failProcess");
   return Status::Ok();
 }
 
 Result<std::string> Node::Stop(const api::FaultCall& call) {
-  if (Status allowed = FaultsAllowed(); !allowed.ok()) {
-    return allowed;
-  }
+  CAIRN_RETURN_IF_ERROR(FaultsAllowed());
   Result<std::string> done = driver_.stops().Do(call);
-  if (!done.ok()) {
-    return done;
-  }
+  CAIRN_RETURN_IF_ERROR(done.status());
   trace_.StateChanged();
   std::string words = "node " + std::to_string(self_) + ": " + done.value();
   const system::LogPeer about{call.kind != api::FaultCall::Kind::kDelay ? 0

@@ -271,9 +271,7 @@ bool Settings::TakeNodes(const config::Cluster& cluster) {
 }
 
 Result<std::string> Settings::TakeFile(const config::Cluster& cluster) {
-  if (Status possible = CheckChanges(cluster); !possible.ok()) {
-    return possible;
-  }
+  CAIRN_RETURN_IF_ERROR(CheckChanges(cluster));
   const NodeId self = identity().node;
   const config::NodeAddress& runs = *cluster_.Find(self);
   const config::NodeAddress& file = *cluster.Find(self);

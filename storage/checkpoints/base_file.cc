@@ -3,19 +3,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "core/checkpoint/base.h"
 
 namespace cairn::storage {
 
 Status BaseFile::Set(std::shared_ptr<CheckpointFile> file) {
   Result<kv::Base> past = checkpoint::BaseOf(file->reader());
-  if (!past.ok()) {
-    return past.status();
-  }
+  CAIRN_RETURN_IF_ERROR(past.status());
   Result<std::vector<BlockPtr>> blocks = checkpoint::ReadBlocks(file->reader());
-  if (!blocks.ok()) {
-    return blocks.status();
-  }
+  CAIRN_RETURN_IF_ERROR(blocks.status());
   const std::lock_guard lock(mutex_);
   file_ = std::move(file);
   past_ = std::move(past).value();

@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/files/files.h"
 
@@ -24,9 +25,7 @@ struct CheckpointFile::Shared {
     }
     const int error = errno;
     const Result<bool> exists = error == ENOENT ? Exists(path) : Result<bool>(true);
-    if (!exists.ok()) {
-      return exists.status();
-    }
+    CAIRN_RETURN_IF_ERROR(exists.status());
     return exists.value() ? SystemError("open", path, error)
                           : Status::NotFound("there is no " + path + ".");
   }
@@ -107,9 +106,7 @@ CheckpointFile::CheckpointFile(const std::shared_ptr<Shared>& shared, checkpoint
 Result<std::shared_ptr<CheckpointFile>> CheckpointFile::Open(const std::string& directory,
                                                              Slot slot, const Hash& digest) {
   const Result<std::shared_ptr<Shared>> shared = Shared::Open(CheckpointPath(directory, slot));
-  if (!shared.ok()) {
-    return shared.status();
-  }
+  CAIRN_RETURN_IF_ERROR(shared.status());
   const Result<checkpoint::IndexPtr> index = shared.value()->ReadIndex();
   const Status status =
       index.ok() ? index.value()->Expect(slot, digest.IsZero() ? index.value()->digest() : digest)
@@ -123,9 +120,7 @@ Result<std::shared_ptr<CheckpointFile>> CheckpointFile::Open(const std::string& 
 Result<std::shared_ptr<CheckpointFile>> CheckpointFile::Attach(const std::string& path,
                                                                const checkpoint::IndexPtr& index) {
   const Result<std::shared_ptr<Shared>> shared = Shared::Open(path);
-  if (!shared.ok()) {
-    return shared.status();
-  }
+  CAIRN_RETURN_IF_ERROR(shared.status());
   return std::shared_ptr<CheckpointFile>(new CheckpointFile(shared.value(), index));
 }
 
@@ -133,9 +128,7 @@ Result<std::shared_ptr<CheckpointFile>> CheckpointFile::Mend(const std::string& 
                                                              const checkpoint::IndexPtr& index) {
   const std::string folder = CheckpointFolder(directory);
   const std::string path = CheckpointPath(directory, index->slot());
-  if (Status made = MakeDirectories(folder); !made.ok()) {
-    return made;
-  }
+  CAIRN_RETURN_IF_ERROR(MakeDirectories(folder));
   const FileDescriptor created(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
   if (!created.valid()) {
     return SystemError("make", path, errno);
@@ -181,15 +174,11 @@ Status CheckpointFile::Verify(const CheckpointProgress& goes_on) const {
 }
 
 Status CheckpointFile::ReplacePart(std::size_t part, std::string_view bytes) {
-  if (Status right = index()->Check(part, bytes); !right.ok()) {
-    return right;
-  }
+  CAIRN_RETURN_IF_ERROR(index()->Check(part, bytes));
   const Result<FileDescriptor> file = shared_->OpenForRepair();
   Status status =
       file.ok() ? WriteAt(file.value(), path(), bytes, index()->OffsetOf(part)) : file.status();
-  if (!status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(status);
   if (::fsync(file->get()) != 0) {
     return SystemError("sync", path(), errno);
   }
@@ -199,18 +188,14 @@ Status CheckpointFile::ReplacePart(std::size_t part, std::string_view bytes) {
 
 Status CheckpointFile::RewriteIndex() {
   const Result<FileDescriptor> file = shared_->OpenForRepair();
-  if (!file.ok()) {
-    return file.status();
-  }
+  CAIRN_RETURN_IF_ERROR(file.status());
   const checkpoint::Index& whole = *index();
   Status status = WriteAt(file.value(), path(), checkpoint::kFileStart, 0);
   status = status.ok() ? WriteAt(file.value(), path(), whole.bytes(), whole.offset()) : status;
   status = status.ok() ? WriteAt(file.value(), path(), whole.FileEnd(),
                                  whole.file_bytes() - checkpoint::kFileEndBytes)
                        : status;
-  if (!status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(status);
   if (::ftruncate(file->get(), static_cast<off_t>(whole.file_bytes())) != 0) {
     return SystemError("cut", path(), errno);
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/common/return_if_error.h"
 #include "storage/files/files.h"
 #include "storage/files/pacing.h"
 
@@ -13,9 +14,7 @@ namespace {
 Result<std::vector<Slot>> CheckpointsEndingWith(const std::string& directory,
                                                 std::string_view ending) {
   const Result<std::vector<std::string>> names = ListFiles(CheckpointFolder(directory), ending);
-  if (!names.ok()) {
-    return names.status();
-  }
+  CAIRN_RETURN_IF_ERROR(names.status());
   std::vector<Slot> slots;
   for (const std::string& name : names.value()) {
     Slot slot = 0;
@@ -30,18 +29,14 @@ Result<std::vector<Slot>> CheckpointsEndingWith(const std::string& directory,
 
 Status DeleteCheckpoints(const std::string& directory, std::string_view ending, Slot below) {
   const Result<std::vector<Slot>> slots = CheckpointsEndingWith(directory, ending);
-  if (!slots.ok()) {
-    return slots.status();
-  }
+  CAIRN_RETURN_IF_ERROR(slots.status());
   for (const Slot slot : slots.value()) {
     if (slot >= below) {
       break;
     }
     const std::string path = CheckpointPath(directory, slot).append(ending);
     const GradualDeletion gradual(path);
-    if (Status deleted = DeleteDurably(path); !deleted.ok()) {
-      return deleted;
-    }
+    CAIRN_RETURN_IF_ERROR(DeleteDurably(path));
   }
   return Status::Ok();
 }

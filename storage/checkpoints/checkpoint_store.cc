@@ -5,6 +5,7 @@
 #include <cerrno>
 
 #include "base/common/check.h"
+#include "base/common/return_if_error.h"
 #include "core/checkpoint/contents.h"
 #include "core/replica/transfer/file_fetch.h"
 #include "storage/checkpoints/checkpoint_folder.h"
@@ -30,9 +31,7 @@ replica::Part PartFor(const replica::FetchPart& ask, const CheckpointFile* file)
 Result<std::vector<replica::HeldFile>> CheckpointStore::Load(
     const std::function<void(const std::string&)>& warn) {
   const Result<std::vector<Slot>> slots = ListCheckpoints(directory_);
-  if (!slots.ok()) {
-    return slots.status();
-  }
+  CAIRN_RETURN_IF_ERROR(slots.status());
   std::vector<replica::HeldFile> found;
   for (const Slot slot : slots.value()) {
     if (slot > base_->slot()) {
@@ -43,9 +42,7 @@ Result<std::vector<replica::HeldFile>> CheckpointStore::Load(
         return opened.status();
       } else {
         warn(opened.status().message() + " It is not the base, so it is deleted");
-        if (Status deleted = DeleteDurably(CheckpointPath(directory_, slot)); !deleted.ok()) {
-          return deleted;
-        }
+        CAIRN_RETURN_IF_ERROR(DeleteDurably(CheckpointPath(directory_, slot)));
       }
     }
     if (const File file = Find(slot)) {
@@ -92,20 +89,14 @@ Result<BlockPtr> CheckpointStore::Store(const replica::FileStep& step,
   if (step.kind == Kind::kBegin) {
     file.reset();  // It may have the same name.
     auto begun = NewCheckpoint::Begin(directory_, step.index);
-    if (!begun.ok()) {
-      return begun.status();
-    }
+    CAIRN_RETURN_IF_ERROR(begun.status());
     unfinished_ = std::move(begun).value();
   } else if (step.kind == Kind::kPart && file != nullptr) {
-    if (Status put = file->Put(step.part, step.bytes); !put.ok()) {
-      return put;
-    }
+    CAIRN_RETURN_IF_ERROR(file->Put(step.part, step.bytes));
     unfinished_ = std::move(file);
   } else if (step.kind == Kind::kFinish && file != nullptr) {
     const auto whole = file->Finish(goes_on);
-    if (!whole.ok()) {
-      return whole.status();
-    }
+    CAIRN_RETURN_IF_ERROR(whole.status());
     Result<BlockPtr> block = checkpoint::ReadBlock(whole.value()->reader(), step.index->slot());
     finished_ = block.ok() ? whole.value() : nullptr;
     return block;

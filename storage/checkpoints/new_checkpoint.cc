@@ -10,6 +10,7 @@
 
 #include "base/common/check.h"
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/files/pacing.h"
 
@@ -48,9 +49,7 @@ NewCheckpoint::~NewCheckpoint() {
 
 Result<std::unique_ptr<NewCheckpoint>> NewCheckpoint::Create(const std::string& directory,
                                                              const std::string& path) {
-  if (Status made = MakeDirectories(CheckpointFolder(directory)); !made.ok()) {
-    return made;
-  }
+  CAIRN_RETURN_IF_ERROR(MakeDirectories(CheckpointFolder(directory)));
   if (::unlink(path.c_str()) != 0 && errno != ENOENT) {
     return SystemError("delete", path, errno);
   }
@@ -66,9 +65,7 @@ Result<std::shared_ptr<CheckpointFile>> NewCheckpoint::Write(const std::string& 
                                                              const CheckpointProgress& goes_on) {
   const Result<std::unique_ptr<NewCheckpoint>> created =
       Create(directory, CheckpointPath(directory, source.slot).append(kWrittenCheckpointEnding));
-  if (!created.ok()) {
-    return created.status();
-  }
+  CAIRN_RETURN_IF_ERROR(created.status());
   NewCheckpoint& made = *created.value();
   std::uint64_t offset = 0;
   Pacer pacer;
@@ -79,9 +76,7 @@ Result<std::shared_ptr<CheckpointFile>> NewCheckpoint::Write(const std::string& 
     pacer.Wrote(bytes.size());
     return made.Store(bytes, std::exchange(offset, offset + bytes.size()));
   });
-  if (!index.ok()) {
-    return index.status();
-  }
+  CAIRN_RETURN_IF_ERROR(index.status());
   made.index_ = index.value();
   const Result<std::shared_ptr<CheckpointFile>> old =
       CheckpointFile::Open(directory, source.slot, {});
@@ -157,9 +152,7 @@ Result<std::shared_ptr<CheckpointFile>> NewCheckpoint::Publish(const CheckpointP
   Status status = unnamed.ok() ? unnamed.value()->Verify(goes_on) : unnamed.status();
   const std::string path = CheckpointPath(directory_, index_->slot());
   status = status.ok() ? MoveDurably(path_, path) : status;
-  if (!status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(status);
   file_ = FileDescriptor();
   // A crash may have come between the making of the folder and the sync of its name.
   status = SyncDirectory(directory_);

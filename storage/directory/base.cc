@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/files/files.h"
 #include "storage/files/pacing.h"
@@ -25,9 +26,7 @@ Status OpenFileOfBase(const std::string& directory, const Ledger& ledger, BaseFi
   }
   Status status = file.ok() && verifies ? file.value()->Verify() : file.status();
   status = status.ok() ? base->Set(file.value()) : status;
-  if (!status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(status);
   const Result<BlockPtr> own = ledger.Read(ledger.base());
   if (own.ok() && own.value()->hash != base->blocks().back()->hash) {
     return Status::Integrity("the file " + file.value()->path() +
@@ -41,9 +40,7 @@ Status OpenFileOfBase(const std::string& directory, const Ledger& ledger, BaseFi
 Status OpenBase(const std::string& directory, Ledger* ledger, const std::shared_ptr<BaseFile>& base,
                 bool verifies) {
   if (ledger->base() > 0) {
-    if (Status opened = OpenFileOfBase(directory, *ledger, base.get(), verifies); !opened.ok()) {
-      return opened;
-    }
+    CAIRN_RETURN_IF_ERROR(OpenFileOfBase(directory, *ledger, base.get(), verifies));
   }
   ledger->SetKeptBlocks([base](Slot slot) { return base->Read(slot); });
   return Status::Ok();
@@ -81,9 +78,7 @@ Status LoadState(const std::string& directory, const CheckpointFile& base, State
                  const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
   const std::string path = AbsolutePath(directory) + "/" + options.name;
   Status status = DeleteDerived(directory, options.name);
-  if (!status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(status);
   const std::uint64_t all = base.index()->file_bytes();
   std::uint64_t done = 0;
   options.name += kLoadingEnding;

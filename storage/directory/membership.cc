@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "base/common/return_if_error.h"
 #include "storage/directory/identity.h"
 #include "storage/files/files.h"
 #include "storage/ledger/guard.h"
@@ -23,18 +24,14 @@ Result<bool> GuardShows(const std::string& path) {
 
 Result<bool> IdentityShows(const std::string& path) {
   const Result<std::string> text = ReadSmallFile(path, kMaxIdentityBytes);
-  if (!text.ok()) {
-    return text.status();
-  }
+  CAIRN_RETURN_IF_ERROR(text.status());
   const Result<Identity> identity = ParseIdentity(text.value(), path);
   return identity.ok() && identity->formed.has_value();
 }
 
 Result<bool> LedgerShows(const std::string& path) {
   const Result<LedgerFragments> fragments = LedgerFragments::Open(path, nullptr);
-  if (!fragments.ok()) {
-    return fragments.status();
-  }
+  CAIRN_RETURN_IF_ERROR(fragments.status());
   for (const HeadRecord& head : fragments->heads()) {
     if (ShowsMembership(head.head)) {
       return true;
@@ -75,9 +72,7 @@ Result<std::string> FindProofOfMembership(const std::string& directory) {
   for (const std::string& name : names) {
     const std::string path = directory + "/" + name;
     const Result<bool> shows = Shows(path, name.substr(name.find('/') + 1));
-    if (!shows.ok()) {
-      return shows.status();
-    }
+    CAIRN_RETURN_IF_ERROR(shows.status());
     if (shows.value()) {
       return path;
     }

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/common/return_if_error.h"
 #include "base/common/roster.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/directory/identity.h"
@@ -26,18 +27,12 @@ std::string Range(Slot first, Slot last) {
 /// if there are none.
 Result<bool> CutTornWrites(const std::string& directory, const Say& say) {
   const Result<std::vector<TornTail>> tails = FindTornTails(directory + "/ledger");
-  if (!tails.ok()) {
-    return tails.status();
-  }
+  CAIRN_RETURN_IF_ERROR(tails.status());
   for (const TornTail& tail : tails.value()) {
     const std::string path = directory + "/ledger/" + tail.name;
     const Result<std::string> kept = KeepInQuarantine(directory, tail.name + "-end", tail.end);
-    if (!kept.ok()) {
-      return kept.status();
-    }
-    if (Status cut = CutFile(path, tail.sound); !cut.ok()) {
-      return cut;
-    }
+    CAIRN_RETURN_IF_ERROR(kept.status());
+    CAIRN_RETURN_IF_ERROR(CutFile(path, tail.sound));
     say(DescribeTornTail(path, tail) + "; they were moved to " + kept.value() + ".");
   }
   return !tails->empty();
@@ -84,9 +79,7 @@ class Opening {
   }
 
   Result<OpenedLedger> Run() {
-    if (Status finished = FinishSalvage(directory_->path()); !finished.ok()) {
-      return finished;
-    }
+    CAIRN_RETURN_IF_ERROR(FinishSalvage(directory_->path()));
     const Result<std::string> mark =
         ReadSmallFile(directory_->Sub(kSalvageMark), kMaxSalvageReasonBytes);
     if (!mark.ok() && mark.status().code() != Code::kNotFound) {
@@ -113,9 +106,7 @@ class Opening {
       return SalvageOrForget();
     }
     const Result<bool> cut = CutTornWrites(directory_->path(), say_);
-    if (!cut.ok()) {
-      return cut.status();
-    }
+    CAIRN_RETURN_IF_ERROR(cut.status());
     if (cut.value()) {
       opened = Open();
       if (opened.ok() || opened.status().code() != Code::kIntegrity) {
@@ -129,9 +120,7 @@ class Opening {
  private:
   Result<OpenedLedger> Open() {
     Result<std::unique_ptr<Ledger>> opened = Ledger::Open(directory_->path(), genesis_, options_);
-    if (!opened.ok()) {
-      return opened.status();
-    }
+    CAIRN_RETURN_IF_ERROR(opened.status());
     OpenedLedger result;
     result.ledger = std::move(opened).value();
     return result;
@@ -142,9 +131,7 @@ class Opening {
          " is collected and verified from its newest block down; that takes a while if the chain "
          "is long.");
     Result<Salvaged> salvaged = Salvage(directory_->path(), genesis_, options_, at_step_);
-    if (!salvaged.ok()) {
-      return salvaged.status();
-    }
+    CAIRN_RETURN_IF_ERROR(salvaged.status());
     if (!salvaged->forgotten.empty()) {
       return ForgetAndOpen(salvaged->forgotten);
     }
@@ -160,14 +147,10 @@ class Opening {
   }
 
   Result<OpenedLedger> ForgetAndOpen(const std::string& reason) {
-    if (Status forgot = Forget(directory_, reason, say_, at_step_); !forgot.ok()) {
-      return forgot;
-    }
+    CAIRN_RETURN_IF_ERROR(Forget(directory_, reason, say_, at_step_));
     options_.incarnation = directory_->identity().incarnation;
     Result<OpenedLedger> opened = Open();
-    if (!opened.ok()) {
-      return opened;
-    }
+    CAIRN_RETURN_IF_ERROR(opened.status());
     OpenedLedger result = std::move(opened).value();
     result.forgot = true;
     return result;
@@ -201,12 +184,8 @@ Status BeginAnew(DataDirectory* directory, Ledger* ledger, const std::string& re
                  const Say& say) {
   const Result<std::string> kept =
       KeepInQuarantine(directory->path(), "identity", FormatIdentity(directory->identity()));
-  if (!kept.ok()) {
-    return kept.status();
-  }
-  if (Status renewed = directory->Renew(); !renewed.ok()) {
-    return renewed;
-  }
+  CAIRN_RETURN_IF_ERROR(kept.status());
+  CAIRN_RETURN_IF_ERROR(directory->Renew());
   ledger->BeginAnew(directory->identity().incarnation);
   say(Sentence(reason) +
       " So it does not vote under its old identity. It has the new incarnation " +
@@ -222,28 +201,20 @@ Status Forget(DataDirectory* directory, const std::string& reason, const Say& sa
   const AtStep step = OrNothing(at_step);
   const Result<std::string> kept =
       KeepInQuarantine(directory->path(), "identity", FormatIdentity(directory->identity()));
-  if (!kept.ok()) {
-    return kept.status();
-  }
+  CAIRN_RETURN_IF_ERROR(kept.status());
   step("renew the identity");
-  if (Status renewed = directory->Renew(); !renewed.ok()) {
-    return renewed;
-  }
+  CAIRN_RETURN_IF_ERROR(directory->Renew());
   std::string moved;
   std::string put_back = "mv " + kept.value() + " " + directory->Sub("identity");
   for (const std::string name : {"ledger", "checkpoints", "guard"}) {
     const bool of_base = name == "checkpoints";
     const Result<bool> exists =
         of_base ? HasCheckpoint(directory->path()) : Exists(directory->Sub(name));
-    if (!exists.ok()) {
-      return exists.status();
-    }
+    CAIRN_RETURN_IF_ERROR(exists.status());
     if (exists.value()) {
       step("move away the " + name);
       const Result<std::string> to = MoveToQuarantine(directory->path(), name);
-      if (!to.ok()) {
-        return to.status();
-      }
+      CAIRN_RETURN_IF_ERROR(to.status());
       moved += (moved.empty() ? "" : " and ") + to.value();
       put_back += of_base ? " && mkdir -p " + directory->Sub(name) : "";
       put_back += " && mv " + directory->Sub(name) + " " + directory->Sub(name) + ".aside && mv " +
@@ -251,9 +222,7 @@ Status Forget(DataDirectory* directory, const std::string& reason, const Say& sa
     }
   }
   step("delete the mark of a forgotten ledger");
-  if (Status deleted = DeleteDurably(directory->Sub(kSalvageMark)); !deleted.ok()) {
-    return deleted;
-  }
+  CAIRN_RETURN_IF_ERROR(DeleteDurably(directory->Sub(kSalvageMark)));
   say(Sentence(reason) +
       " So this node's promises and accepted blocks are unknown, and it does not vote under its "
       "old identity. It " +

@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "base/common/coding.h"
+#include "base/common/return_if_error.h"
 #include "storage/files/files.h"
 #include "storage/files/quarantine.h"
 #include "storage/ledger/schema.h"
@@ -54,9 +55,7 @@ Result<chain::SignerSeed> DrawSeed() {
   chain::SignerSeed seed{};
   for (std::size_t at = 0; at < seed.size(); at += sizeof(std::uint64_t)) {
     const Result<std::uint64_t> random = DrawIncarnation();
-    if (!random.ok()) {
-      return random.status();
-    }
+    CAIRN_RETURN_IF_ERROR(random.status());
     Writer w;
     w.U64(random.value());
     std::ranges::copy(w.bytes(), seed.begin() + static_cast<std::ptrdiff_t>(at));
@@ -72,9 +71,7 @@ Result<chain::SignerSeed> SigningSeedOf(const DataDirectory& directory,
   std::optional<chain::SignerSeed> found;
   for (std::size_t i = 0; i < files.size(); ++i) {
     const Result<KeyFile> file = ReadKeyFile(directory, kKeyFiles[i]);
-    if (!file.ok()) {
-      return file.status();
-    }
+    CAIRN_RETURN_IF_ERROR(file.status());
     files[i] = file.value();
     found = found ? found : files[i].seed;
   }
@@ -83,9 +80,7 @@ Result<chain::SignerSeed> SigningSeedOf(const DataDirectory& directory,
     const std::string path = directory.Sub(kKeyFiles[i]);
     if (files[i].damaged) {
       const Result<std::string> moved = MoveToQuarantine(directory.path(), kKeyFiles[i]);
-      if (!moved.ok()) {
-        return moved.status();
-      }
+      CAIRN_RETURN_IF_ERROR(moved.status());
       if (say) {
         say("the signing key in " + path + " is damaged. It was moved to " + moved.value() +
             (found ? " and is restored from its copy"
@@ -95,9 +90,7 @@ Result<chain::SignerSeed> SigningSeedOf(const DataDirectory& directory,
     if (files[i].seed != seed.value()) {
       const Status written =
           ReplaceFile(path, Encode(seed.value(), directory.identity().incarnation));
-      if (!written.ok()) {
-        return written;
-      }
+      CAIRN_RETURN_IF_ERROR(written);
     }
   }
   return seed;
@@ -111,9 +104,7 @@ Status DeleteSigningSeed(const DataDirectory& directory) {
 Status CheckSigningSeed(const DataDirectory& directory) {
   for (const char* name : kKeyFiles) {
     const Result<KeyFile> file = ReadKeyFile(directory, name);
-    if (!file.ok()) {
-      return file.status();
-    }
+    CAIRN_RETURN_IF_ERROR(file.status());
     if (file->damaged) {
       return Status::Integrity("the signing key in " + directory.Sub(name) +
                                " is damaged. Start the node, which restores it from its copy, or "

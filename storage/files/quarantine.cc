@@ -1,5 +1,6 @@
 #include "storage/files/quarantine.h"
 
+#include "base/common/return_if_error.h"
 #include "storage/files/files.h"
 
 namespace cairn::storage {
@@ -7,15 +8,11 @@ namespace {
 
 Result<std::string> FreeNameInQuarantine(const std::string& directory, const std::string& name) {
   const std::string quarantine = directory + "/quarantine";
-  if (Status made = MakeDirectories(quarantine); !made.ok()) {
-    return made;
-  }
+  CAIRN_RETURN_IF_ERROR(MakeDirectories(quarantine));
   for (int number = 1;; ++number) {
     std::string path = quarantine + "/" + name + "-" + std::to_string(number);
     const Result<bool> taken = Exists(path);
-    if (!taken.ok()) {
-      return taken.status();
-    }
+    CAIRN_RETURN_IF_ERROR(taken.status());
     if (!taken.value()) {
       return path;
     }
@@ -28,9 +25,7 @@ Result<std::string> MoveToQuarantine(const std::string& directory, const std::st
                                      const std::string& as) {
   const std::string absolute = AbsolutePath(directory);
   const Result<std::string> to = FreeNameInQuarantine(absolute, as.empty() ? name : as);
-  if (!to.ok()) {
-    return to.status();
-  }
+  CAIRN_RETURN_IF_ERROR(to.status());
   const Status moved = MoveDurably(absolute + "/" + name, to.value());
   return moved.ok() ? to : Result<std::string>(moved);
 }
@@ -38,9 +33,7 @@ Result<std::string> MoveToQuarantine(const std::string& directory, const std::st
 Result<std::string> KeepInQuarantine(const std::string& directory, const std::string& name,
                                      const std::string& bytes) {
   const Result<std::string> to = FreeNameInQuarantine(AbsolutePath(directory), name);
-  if (!to.ok()) {
-    return to.status();
-  }
+  CAIRN_RETURN_IF_ERROR(to.status());
   const Status kept = ReplaceFile(to.value(), bytes);
   return kept.ok() ? to : Result<std::string>(kept);
 }

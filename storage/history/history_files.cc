@@ -9,6 +9,7 @@
 
 #include "base/common/check.h"
 #include "base/common/coding.h"
+#include "base/common/return_if_error.h"
 #include "core/chain/merkle.h"
 #include "core/chain/merkle_path.h"
 
@@ -38,9 +39,7 @@ std::vector<Hash> ReadHashes(const FileDescriptor& file, std::uint64_t first, st
 }  // namespace
 
 Result<HistoryFiles> HistoryFiles::Open(const std::string& directory, Slot most) {
-  if (Status made = MakeDirectories(directory); !made.ok()) {
-    return made;
-  }
+  CAIRN_RETURN_IF_ERROR(MakeDirectories(directory));
   HistoryFiles files;
   for (std::size_t i = 0; i < files.levels_.size(); ++i) {
     Level& level = files.levels_.at(i);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/common/coding.h"
+#include "base/common/return_if_error.h"
 #include "core/chain/merkle_path.h"
 #include "core/checkpoint/contents.h"
 #include "storage/checkpoints/base_file.h"
@@ -58,13 +59,9 @@ Result<std::unique_ptr<HistoryStore>> HistoryStore::Open(const std::string& dire
                                                          Say say,
                                                          std::shared_ptr<const BaseFile> base) {
   const std::string path = directory + "/history";
-  if (Status made = MakeDirectories(path + "/heads"); !made.ok()) {
-    return made;
-  }
+  CAIRN_RETURN_IF_ERROR(MakeDirectories(path + "/heads"));
   Result<HistoryFiles> files = HistoryFiles::Open(path, decided + 1);
-  if (!files.ok()) {
-    return files.status();
-  }
+  CAIRN_RETURN_IF_ERROR(files.status());
   return std::unique_ptr<HistoryStore>(new HistoryStore(path, std::move(files).value(), ledger,
                                                         decided, std::move(say), std::move(base)));
 }
@@ -153,9 +150,7 @@ Status HistoryStore::KeepHead(Slot size, const std::string& note) const {
 
 Result<std::vector<Slot>> HistoryStore::KeptSizes() const {
   const Result<std::vector<std::string>> names = ListNames(path_ + "/heads");
-  if (!names.ok()) {
-    return names.status();
-  }
+  CAIRN_RETURN_IF_ERROR(names.status());
   std::vector<Slot> sizes;
   for (const std::string& name : names.value()) {
     // An interrupted write leaves a file with a longer name.
@@ -176,15 +171,11 @@ Status HistoryStore::DeleteHead(Slot size) const {
 
 Result<std::vector<std::string>> HistoryStore::KeptHeads() const {
   const Result<std::vector<Slot>> sizes = KeptSizes();
-  if (!sizes.ok()) {
-    return sizes.status();
-  }
+  CAIRN_RETURN_IF_ERROR(sizes.status());
   std::vector<std::string> notes;
   for (const Slot size : sizes.value()) {
     Result<std::string> note = ReadHead(size);
-    if (!note.ok()) {
-      return note.status();
-    }
+    CAIRN_RETURN_IF_ERROR(note.status());
     notes.push_back(std::move(note).value());
   }
   return notes;
@@ -232,9 +223,7 @@ Result<std::vector<Hash>> HistoryStore::LeavesOf(Slot first, Slot last) const {
   }
   if (first <= last) {
     const Result<std::vector<Hash>> hashes = ledger_->HashesOf(first, last);
-    if (!hashes.ok()) {
-      return hashes.status();
-    }
+    CAIRN_RETURN_IF_ERROR(hashes.status());
     for (const Hash& hash : hashes.value()) {
       leaves.push_back(chain::LeafOf(ViewOf(hash.bytes)));
     }
@@ -246,9 +235,7 @@ Status HistoryStore::Follow(const CheckpointFile& base) {
   const Slot slot = base.index()->slot();
   if (followed_ != slot) {
     Result<chain::KeptTiles> kept = checkpoint::ReadKeptTiles(base.reader());
-    if (!kept.ok()) {
-      return kept.status();
-    }
+    CAIRN_RETURN_IF_ERROR(kept.status());
     followed_ = slot;
     const std::lock_guard lock(mutex_);
     tiles_ = std::move(kept).value();
@@ -266,9 +253,7 @@ Status HistoryStore::Follow(const CheckpointFile& base) {
 Status HistoryStore::CopyTiles(const CheckpointFile& base) {
   const Slot size = base.index()->slot() + 1;
   const Result<HistoryFiles> emptied = HistoryFiles::Open(path_, 0);
-  if (!emptied.ok()) {
-    return emptied.status();
-  }
+  CAIRN_RETURN_IF_ERROR(emptied.status());
   Status status;
   const Status read = checkpoint::ScanTiles(base.reader(), [&](const checkpoint::Tile& tile) {
     const std::uint64_t first = tile.number * HistoryFiles::kTile;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "base/common/return_if_error.h"
 #include "rocksdb/env.h"
 #include "rocksdb/sst_file_reader.h"
 #include "rocksdb/write_batch.h"
@@ -157,9 +158,7 @@ Result<std::optional<TableFacts>> ReadTableFacts(const std::string& path, rocksd
 
 Status VerifyTables(const std::string& ledger) {
   const Result<std::vector<std::string>> tables = ListFiles(ledger, ".sst");
-  if (!tables.ok()) {
-    return tables.status();
-  }
+  CAIRN_RETURN_IF_ERROR(tables.status());
   const auto refusals = std::make_shared<Refusals>();
   const std::unique_ptr<rocksdb::Env> watched = WatchedEnv(nullptr, refusals);
   for (const std::string& name : tables.value()) {
@@ -227,9 +226,7 @@ Status LedgerFragments::Refused() const {
 
 Status LedgerFragments::AddLog(const std::string& path) {
   Result<std::string> bytes = ReadSmallFile(path, kMaxLogBytes);
-  if (!bytes.ok()) {
-    return bytes.status();
-  }
+  CAIRN_RETURN_IF_ERROR(bytes.status());
   const LogScan scan = ScanLog(bytes.value());
   if (scan.damaged) {
     damaged_.emplace(path, "from byte " + std::to_string(scan.sound) + " on");
@@ -266,22 +263,16 @@ Result<LedgerFragments> LedgerFragments::Open(const std::string& ledger, rocksdb
   const Result<std::vector<std::string>> tables = ListFiles(ledger, ".sst");
   const Result<std::vector<std::string>> logs = ListFiles(ledger, ".log");
   for (const auto& listed : {tables, logs}) {
-    if (!listed.ok()) {
-      return listed.status();
-    }
+    CAIRN_RETURN_IF_ERROR(listed.status());
   }
   for (const std::string& name : tables.value()) {
     fragments.AddTable(ledger + "/" + name);
   }
   fragments.logs_unused_ = !logs->empty();
   for (const std::string& name : logs.value()) {
-    if (Status added = fragments.AddLog(ledger + "/" + name); !added.ok()) {
-      return added;
-    }
+    CAIRN_RETURN_IF_ERROR(fragments.AddLog(ledger + "/" + name));
   }
-  if (Status refused = fragments.Refused(); !refused.ok()) {
-    return refused;
-  }
+  CAIRN_RETURN_IF_ERROR(fragments.Refused());
   std::ranges::stable_sort(fragments.heads_, std::ranges::greater(), &HeadRecord::commits);
   return fragments;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "storage/files/files.h"
 #include "storage/ledger/log_scan.h"
 
@@ -22,15 +23,11 @@ std::string NameIn(const std::string& path) { return path.substr(path.rfind('/')
 /// current manifest, which has the same format.
 Result<std::vector<std::string>> WrittenLast(const std::string& ledger) {
   Result<std::vector<std::string>> logs = ListFiles(ledger, ".log");
-  if (!logs.ok()) {
-    return logs;
-  }
+  CAIRN_RETURN_IF_ERROR(logs.status());
   std::vector<std::string> files;
   for (auto log = logs->rbegin(); log != logs->rend() && files.empty(); ++log) {
     const Result<std::uint64_t> bytes = FileBytes(ledger + "/" + *log);
-    if (!bytes.ok()) {
-      return bytes.status();
-    }
+    CAIRN_RETURN_IF_ERROR(bytes.status());
     if (bytes.value() > 0) {
       files.push_back(*log);
     }
@@ -78,9 +75,7 @@ std::string DescribeTornTail(const std::string& path, const TornTail& tail) {
 
 Result<std::vector<TornTail>> FindTornTails(const std::string& ledger) {
   const Result<std::vector<std::string>> files = WrittenLast(ledger);
-  if (!files.ok()) {
-    return files.status();
-  }
+  CAIRN_RETURN_IF_ERROR(files.status());
   std::vector<TornTail> tails;
   for (const std::string& name : files.value()) {
     const Result<std::string> bytes = ReadSmallFile(ledger + "/" + name, kMaxLogBytes);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "core/kv/table_rows.h"
 #include "storage/checkpoints/checkpoint_folder.h"
@@ -49,9 +50,7 @@ Result<std::uint64_t> FindPlacedValues(State* state, const Say& log) {
   if (bytes == 0 && position.starts_with(kv::kTableVersionWithPlaces)) {
     position.front() = kv::kTableVersion;
     state->Put(kv::kPositionRow, position);
-    if (Status flushed = state->Flush(); !flushed.ok()) {
-      return flushed;
-    }
+    CAIRN_RETURN_IF_ERROR(state->Flush());
   }
   return bytes;
 }

@@ -13,6 +13,7 @@
 #include <charconv>
 #include <map>
 
+#include "base/common/return_if_error.h"
 #include "storage/files/compaction_space.h"
 #include "storage/files/files.h"
 #include "storage/files/rocks.h"
@@ -85,9 +86,7 @@ Status Ledger::MigrateBlockFiles(
     const std::function<void(std::size_t done, std::size_t all)>& progress) {
   CAIRN_CHECK(impl_->guard.has_value(), "a ledger that was opened read-only is not written");
   const Result<std::vector<std::string>> names = ListFiles(impl_->path, kBlockFileEnding);
-  if (!names.ok()) {
-    return names.status();
-  }
+  CAIRN_RETURN_IF_ERROR(names.status());
   Impl::SlotsOfFiles files;
   for (const std::string& name : names.value()) {
     std::uint32_t file = 0;

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "storage/ledger/ledger.h"
 #include "storage/ledger/ledger_fragments.h"
 #include "storage/salvage/chain_walk.h"
@@ -18,12 +19,8 @@ ReadableChain::~ReadableChain() = default;
 Result<std::unique_ptr<ReadableChain>> ReadableChain::Open(const std::string& ledger,
                                                            const Options& options) {
   Result<LedgerFragments> fragments = LedgerFragments::Open(ledger, nullptr);
-  if (!fragments.ok()) {
-    return fragments.status();
-  }
-  if (Status known = fragments->CheckKnown(); !known.ok()) {
-    return known;
-  }
+  CAIRN_RETURN_IF_ERROR(fragments.status());
+  CAIRN_RETURN_IF_ERROR(fragments->CheckKnown());
   std::unique_ptr<ReadableChain> readable(
       new ReadableChain(ledger, std::make_unique<LedgerFragments>(std::move(fragments).value())));
   const std::vector<HeadRecord>& heads = readable->fragments_->heads();
@@ -36,9 +33,7 @@ Result<std::unique_ptr<ReadableChain>> ReadableChain::Open(const std::string& le
     readable->GoBeyondTheHead();
   }
   readable->Walk(options.up_to);
-  if (Status refused = readable->fragments_->Refused(); !refused.ok()) {
-    return refused;
-  }
+  CAIRN_RETURN_IF_ERROR(readable->fragments_->Refused());
   if (head == heads.end() && record.head.tip == 0) {
     return Status::NotFound("nothing of this cluster's chain can be read in " + ledger + ".");
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/common/return_if_error.h"
 #include "rocksdb/db.h"
 #include "rocksdb/sst_file_writer.h"
 #include "storage/files/db_out_ptr.h"
@@ -45,9 +46,7 @@ class Builder {
     return bytes_ < table_bytes_ ? Status::Ok() : WriteTable();
   }
   Status Finish(const HeadRecord& head, const std::vector<replica::Hole>& holes) {
-    if (Status written = WriteTable(); !written.ok()) {
-      return written;
-    }
+    CAIRN_RETURN_IF_ERROR(WriteTable());
     std::unique_ptr<rocksdb::DB> db;
     rocksdb::Status status = rocksdb::DB::Open(options_, path_, DbOutPtr(&db));
     if (status.ok()) {
@@ -168,9 +167,7 @@ Result<HeadRecord> NewestHead(const LedgerFragments& fragments, const std::strin
     return guard.status();
   }
   const auto readable = ChooseHead(fragments, directory + "/ledger", genesis, options, forgotten);
-  if (!readable.ok()) {
-    return readable.status();
-  }
+  CAIRN_RETURN_IF_ERROR(readable.status());
   if ((readable.value() || fragments.heads().empty()) && guard.ok() && guard.value() &&
       HasTheNewest(*guard.value(), fragments)) {
     const HeadRecord& copy = *guard.value()->copy;
@@ -238,13 +235,9 @@ Result<Salvaged> TrySalvage(const std::string& directory, const BlockPtr& genesi
   const std::string ledger = directory + "/ledger";
   const std::string building = directory + "/" + kBuilding;
   Result<LedgerFragments> opened = LedgerFragments::Open(ledger, options.env);
-  if (!opened.ok()) {
-    return opened.status();
-  }
+  CAIRN_RETURN_IF_ERROR(opened.status());
   LedgerFragments fragments = std::move(opened).value();
-  if (Status known = fragments.CheckKnown(); !known.ok()) {
-    return known;
-  }
+  CAIRN_RETURN_IF_ERROR(fragments.CheckKnown());
   Salvaged salvaged;
   const auto head = NewestHead(fragments, directory, genesis, options, &salvaged.forgotten);
   if (!head.ok() || !salvaged.forgotten.empty()) {
@@ -254,9 +247,7 @@ Result<Salvaged> TrySalvage(const std::string& directory, const BlockPtr& genesi
   CompleteLifecycle(fragments, directory, &record);
   at_step("build the salvaged ledger");
   for (const Status& status : {DeleteTree(building), MakeDirectories(building)}) {
-    if (!status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(status);
   }
   Builder builder(building, options);
   ChainWalk walk(record, genesis, [&](Slot slot, const std::optional<Hash>& hash) {
@@ -264,9 +255,7 @@ Result<Salvaged> TrySalvage(const std::string& directory, const BlockPtr& genesi
   });
   while (BlockPtr block = walk.Next()) {
     record.lifecycle.version = std::max(record.lifecycle.version, VersionNeeded(*block));
-    if (Status added = builder.Add(block); !added.ok()) {
-      return added;
-    }
+    CAIRN_RETURN_IF_ERROR(builder.Add(block));
   }
   if (Status refused = fragments.Refused(); !refused.ok()) {
     return refused;  // A block that was not found may still exist.
@@ -303,15 +292,11 @@ Result<Salvaged> Salvage(const std::string& directory, const BlockPtr& genesis,
 
 Status FinishSalvage(const std::string& directory) {
   const std::string built = directory + "/" + kBuilt;
-  if (Status deleted = DeleteTree(directory + "/" + kBuilding); !deleted.ok()) {
-    return deleted;
-  }
+  CAIRN_RETURN_IF_ERROR(DeleteTree(directory + "/" + kBuilding));
   const Result<bool> complete = Exists(built);
   const Result<bool> in_place = Exists(directory + "/ledger");
   for (const auto& known : {complete, in_place}) {
-    if (!known.ok()) {
-      return known.status();
-    }
+    CAIRN_RETURN_IF_ERROR(known.status());
   }
   if (!complete.value()) {
     return Status::Ok();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/common/coding.h"
+#include "base/common/return_if_error.h"
 #include "base/common/version.h"
 
 namespace cairn {
@@ -281,9 +282,7 @@ Status ApplyToMembers(const Block& block, std::size_t place, Members* members) {
   if (valid.ok() && !recovers) {
     valid = CheckStep(*members, after, record->previous);
   }
-  if (!valid.ok()) {
-    return valid;
-  }
+  CAIRN_RETURN_IF_ERROR(valid);
   const bool other_voters = CountOtherVoters(*members, after) > 0;
   after.voters_changed = other_voters ? block.slot() : members->voters_changed;
   after.open = !recovers && (other_voters || (members->open && after.all != members->all));

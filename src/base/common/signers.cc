@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/common/coding.h"
+#include "base/common/return_if_error.h"
 
 namespace cairn {
 namespace {
@@ -127,9 +128,7 @@ bool RegroupsSigners(const Request& request) {
 
 Result<SignerList> SignersAfter(const SignerList& before, Slot slot, std::string_view value) {
   Result<SignerList> named = DecodeSigners(value);
-  if (!named.ok()) {
-    return named;
-  }
+  CAIRN_RETURN_IF_ERROR(named.status());
   if (named->signers.empty()) {
     return Status::Integrity("the list of signers at slot " + std::to_string(slot) + " is empty");
   }
@@ -157,9 +156,7 @@ Result<SignerList> SignersAfter(const SignerList& before, Slot slot, std::string
 Status CheckIdentify(const SignerList& before, Slot slot, std::string_view value,
                      const Incarnations& who) {
   const Result<SignerList> after = SignersAfter(before, slot, value);
-  if (!after.ok()) {
-    return after.status();
-  }
+  CAIRN_RETURN_IF_ERROR(after.status());
   const SignerList named = DecodeSigners(value).value();
   if (EncodeSigners(named) != value) {
     return Status::Integrity("an entry of a list of signers has a length of another version");

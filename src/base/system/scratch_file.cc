@@ -10,6 +10,7 @@
 #include <system_error>
 
 #include "base/common/check.h"
+#include "base/common/return_if_error.h"
 
 namespace cairn::system {
 namespace {
@@ -60,9 +61,7 @@ Status ScratchFile::Append(std::string_view bytes) {
 }
 
 Status ScratchFile::Flush() {
-  if (Status opened = file_.valid() ? Status::Ok() : Open(); !opened.ok()) {
-    return opened;
-  }
+  CAIRN_RETURN_IF_ERROR(file_.valid() ? Status::Ok() : Open());
   if (struct statvfs disk{}; ::fstatvfs(file_.get(), &disk) == 0 &&
                              disk.f_bavail * disk.f_frsize < spared_ + pending_.size()) {
     return Status::Full(folder_ + " has no space for a temporary file of more than " +

@@ -12,6 +12,7 @@
 
 #include "api/ops/delete_range.h"
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
 #include "cli/invocation.h"
@@ -110,21 +111,15 @@ class Bench {
 
 Status Bench::Prepare() {
   Result<config::Cluster> loaded = ClusterOf(global_);
-  if (!loaded.ok()) {
-    return loaded.status();
-  }
+  CAIRN_RETURN_IF_ERROR(loaded.status());
   const Result<Micros> timeout = TimeoutOf(global_);
-  if (!timeout.ok()) {
-    return timeout.status();
-  }
+  CAIRN_RETURN_IF_ERROR(timeout.status());
   file_ = std::move(loaded).value();
   client::Client asker(file_, {.timeout = timeout.value()}, streams_.environment(file_));
   const Summary summary = Summarize(asker.StatusOfAll());
   cluster_ = client::WithMembers(asker);
   Result<load::LoadOptions> options = MakeOptions(timeout.value(), summary);
-  if (!options.ok()) {
-    return options.status();
-  }
+  CAIRN_RETURN_IF_ERROR(options.status());
   options_ = std::move(options).value();
   progress_ = streams_.err == &std::cerr && isatty(STDERR_FILENO) == 1;
   return Status::Ok();
@@ -148,9 +143,7 @@ Result<load::LoadOptions> Bench::MakeOptions(Micros timeout, const Summary& summ
       continue;
     }
     const Result<NodeId> node = word == "leader" ? FindLeader(summary) : ParseNode(word, cluster_);
-    if (!node.ok()) {
-      return node.status();
-    }
+    CAIRN_RETURN_IF_ERROR(node.status());
     options.nodes.push_back(node.value());
   }
   return options;
@@ -158,9 +151,7 @@ Result<load::LoadOptions> Bench::MakeOptions(Micros timeout, const Summary& summ
 
 Status Bench::Run() {
   if (command_.fill) {
-    if (Status status = Fill(options_); !status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(Fill(options_));
   }
   if (!json_) {
     *streams_.out << load::BenchHeading() << std::flush;
@@ -171,9 +162,7 @@ Status Bench::Run() {
     options.connections = command_.connections != 0
                               ? command_.connections
                               : std::min<std::size_t>(kDefaultConnections, clients);
-    if (Status status = RunSeries(options); !status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(RunSeries(options));
   }
   return Status::Ok();
 }
@@ -201,9 +190,7 @@ Status Bench::RunSeries(const load::LoadOptions& options) {
   std::vector<load::BenchRun> runs;
   for (int number = 1; number <= command_.runs; ++number) {
     Result<load::BenchRun> run = RunOnce(command_.op, options, number);
-    if (!run.ok()) {
-      return run.status();
-    }
+    CAIRN_RETURN_IF_ERROR(run.status());
     Print(run.value());
     runs.push_back(std::move(run).value());
   }
@@ -220,9 +207,7 @@ Status Bench::Fill(load::LoadOptions options) {
   options.rate = 0;
   options.warmup = 0;
   const Result<load::BenchRun> run = RunOnce("fill", options, 1);
-  if (!run.ok()) {
-    return run.status();
-  }
+  CAIRN_RETURN_IF_ERROR(run.status());
   *streams_.err << "put " << text::Plural(run->result.operations, "key") << ", "
                 << static_cast<std::uint64_t>(run->result.Throughput()) << " per second\n"
                 << load::BenchRemarks(run.value());
@@ -245,9 +230,7 @@ Result<load::BenchRun> Bench::RunOnce(const std::string& op, const load::LoadOpt
   if (progress_) {
     *streams_.err << "\r\x1b[K" << std::flush;
   }
-  if (!result.ok()) {
-    return result.status();
-  }
+  CAIRN_RETURN_IF_ERROR(result.status());
   has_written_ = has_written_ || options.op != load::LoadOp::kGet;
   run.result = std::move(result).value();
   return run;

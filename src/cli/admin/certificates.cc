@@ -5,6 +5,7 @@
 #include <ostream>
 #include <string>
 
+#include "base/common/return_if_error.h"
 #include "base/text/json.h"
 #include "base/text/text.h"
 #include "cli/verb.h"
@@ -150,18 +151,12 @@ std::string CertificateAdvice(const config::Cluster& cluster, const CertificateW
 
 Status MakeCertificates(const CertificateWords& words, const Streams& streams) {
   const Result<std::string> file = config::FindClusterFile(words.config);
-  if (!file.ok()) {
-    return file.status();
-  }
+  CAIRN_RETURN_IF_ERROR(file.status());
   const Result<config::GivenCertificates> given =
       config::GiveCertificates(file.value(), words.order);
-  if (!given.ok()) {
-    return given.status();
-  }
+  CAIRN_RETURN_IF_ERROR(given.status());
   const Result<config::Cluster> cluster = config::LoadClusterToGiveKeys(file.value());
-  if (!cluster.ok()) {
-    return cluster.status();
-  }
+  CAIRN_RETURN_IF_ERROR(cluster.status());
   *streams.out << (words.json ? text::Dump(CertificatesJson(cluster.value(), given.value())) + "\n"
                               : CertificatesText(cluster.value(), given.value()) +
                                     CertificateAdvice(cluster.value(), words, given.value()));

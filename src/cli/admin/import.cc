@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/common/return_if_error.h"
 #include "base/common/version.h"
 #include "base/system/clock.h"
 #include "base/system/progress.h"
@@ -55,9 +56,7 @@ Result<offline::Imported> ImportFile(const ImportWords& words, const config::Clu
   const Status free = offline::CheckFree(words.out);
   const Result<offline::ImportInput> input =
       free.ok() ? offline::OpenImportInput(words.file, progress) : free;
-  if (!input.ok()) {
-    return input.status();
-  }
+  CAIRN_RETURN_IF_ERROR(input.status());
   Result<offline::Imported> made =
       offline::Import(input->source.get(),
                       {words.out, config::ParametersOf(cluster), config::TableEntriesOf(cluster),

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/common/return_if_error.h"
 #include "base/system/file.h"
 #include "base/text/json.h"
 #include "base/text/text.h"
@@ -165,9 +166,7 @@ Status WriteInitFiles(const InitPlan& plan, std::vector<std::string>* made) {
       made->push_back(path);
     }
   }
-  if (!status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(status);
   const std::string& path = plan.cluster.path;
   const std::string text =
       std::string(config::kInitMark) + " You may edit it; every machine needs the same file.\n" +

@@ -6,6 +6,7 @@
 #include <ostream>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/keys/key_file.h"
 #include "base/keys/node_name.h"
 #include "base/text/json.h"
@@ -37,13 +38,9 @@ void PrintJson(const Streams& streams, const text::Json& json) {
 
 Status Init(const KeyWords& words, const Streams& streams) {
   const Result<std::string> file = config::FindClusterFile(words.config);
-  if (!file.ok()) {
-    return file.status();
-  }
+  CAIRN_RETURN_IF_ERROR(file.status());
   const Result<config::GivenKeys> given = config::GiveKeys(file.value());
-  if (!given.ok()) {
-    return given.status();
-  }
+  CAIRN_RETURN_IF_ERROR(given.status());
   if (words.json) {
     text::Json json{{"cluster_file", file.value()}, {"old_file", given->old_file}};
     for (const auto& [node, path] : given->nodes) {
@@ -80,21 +77,15 @@ Result<std::string> AddToClusterFile(const KeyWords& words, const std::string& s
 }
 
 Status New(const KeyWords& words, const Streams& streams) {
-  if (Status status = keys::CheckNewName(words.name); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(keys::CheckNewName(words.name));
   const keys::KeyFile keys = keys::NewKeyFile(words.name);
   const std::string table = config::ClientTable(keys.name, keys.link.public_key,
                                                 words.role.empty() ? "writer" : words.role) +
                             config::PrefixLines(words.limits);
   // With --add, the whole cluster file is checked instead.
-  if (Status status = words.add ? Status::Ok() : config::CheckClientTable(table); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(words.add ? Status::Ok() : config::CheckClientTable(table));
   const std::string path = words.file.empty() ? words.name + ".key" : words.file;
-  if (Status status = keys::SaveKeyFile(path, keys); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(keys::SaveKeyFile(path, keys));
   const Result<std::string> added =
       words.add ? AddToClusterFile(words, "key", keys.link.public_key.Text()) : std::string();
   if (!added.ok()) {
@@ -138,9 +129,7 @@ Status Token(const KeyWords& words, const Streams& streams) {
     const Status valid = keys::CheckNewName(words.name);
     added = valid.ok() ? AddToClusterFile(words, "token_sha256", hash) : valid;
   }
-  if (!added.ok()) {
-    return added.status();
-  }
+  CAIRN_RETURN_IF_ERROR(added.status());
   if (words.json) {
     PrintJson(streams, {{"token", token}, {"token_sha256", hash}});
     return Status::Ok();
@@ -160,9 +149,7 @@ Status Token(const KeyWords& words, const Streams& streams) {
 
 Status Show(const KeyWords& words, const Streams& streams) {
   const Result<keys::KeyFile> keys = keys::LoadKeyFile(words.file);
-  if (!keys.ok()) {
-    return keys.status();
-  }
+  CAIRN_RETURN_IF_ERROR(keys.status());
   if (words.json) {
     PrintJson(streams, {{"name", keys->name},
                         {"key", keys->link.public_key.Text()},

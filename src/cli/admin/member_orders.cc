@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/common/return_if_error.h"
 #include "cli/render/members_text.h"
 #include "config/add_entry.h"
 #include "config/members_file.h"
@@ -48,9 +49,7 @@ Result<config::PlannedEntry> PlanEntryAtHost(client::Client* client,
   client::Roll roll;
   Status status = client::AwaitRoll(*client, &roll);
   status = status.ok() ? CheckKeyOfFile(client->cluster(), roll, true) : status;
-  if (!status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(status);
   const client::MemberState* const state = roll.Find(order.node);
   if (order.kind == MemberKind::kReplace && state != nullptr && state->connected &&
       state->member.address.host != host) {
@@ -77,9 +76,7 @@ std::string DiscardPlannedEntry(const config::Cluster& file, const config::Plann
 Result<client::MemberOrder> MemberOrderOf(client::Client* client, MemberKind kind,
                                           const MemberWords& words,
                                           std::optional<config::PlannedEntry>* entry) {
-  if (Status status = client::CheckMemberId(words.node); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(client::CheckMemberId(words.node));
   client::MemberOrder order{.kind = kind,
                             .node = static_cast<NodeId>(words.node),
                             .learner = words.learner,
@@ -89,9 +86,7 @@ Result<client::MemberOrder> MemberOrderOf(client::Client* client, MemberKind kin
   }
   if (!words.host.empty()) {
     const Result<config::PlannedEntry> planned = PlanEntryAtHost(client, order, words.host);
-    if (!planned.ok()) {
-      return planned.status();
-    }
+    CAIRN_RETURN_IF_ERROR(planned.status());
     *entry = planned.value();
     order.address = config::MemberOf(planned->node).address;
     if (!config::MayServeHttp(planned->node, client->cluster())) {
@@ -110,10 +105,7 @@ Result<client::MemberOrder> MemberOrderOf(client::Client* client, MemberKind kin
                          (kind == MemberKind::kUpdate ? "" : ", or pass --host HOST"));
   }
   order.address = config::MemberOf(*listed).address;
-  if (Status status = kind == MemberKind::kAdd ? CheckFileOfJoiner(client) : Status::Ok();
-      !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(kind == MemberKind::kAdd ? CheckFileOfJoiner(client) : Status::Ok());
   return order;
 }
 

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "base/system/progress.h"
 #include "base/text/mistake.h"
@@ -69,9 +70,7 @@ Result<Restored> RestoreCluster(const RestoreWords& words) {
       cluster.ok() ? TrustForBackup(words.trust, words.config) : cluster.status();
   const Status free = given.ok() ? offline::CheckFree(words.out) : given.status();
   Result<offline::BackupFiles> files = free.ok() ? offline::OpenBackupFiles(words.files) : free;
-  if (!files.ok()) {
-    return files.status();
-  }
+  CAIRN_RETURN_IF_ERROR(files.status());
   const chain::Trusted& trusted = given.value();
   offline::BackupChain old(std::move(files).value(), trusted, config::ParametersOf(cluster.value()),
                            words.is_unsigned);
@@ -87,9 +86,7 @@ Result<Restored> RestoreCluster(const RestoreWords& words) {
   Result<offline::NewCluster> made =
       offline::Rebuild(&old, {words.out, config::TableEntriesOf(cluster.value()), point.value(),
                               system::WallNow, progress, base_progress, words.bump});
-  if (!made.ok()) {
-    return made.status();
-  }
+  CAIRN_RETURN_IF_ERROR(made.status());
   const Slot vouched = old.summary().signed_blocks;
   const auto unsigned_from =
       vouched < made->decision->slot() ? std::optional(vouched) : std::nullopt;

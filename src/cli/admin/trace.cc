@@ -13,6 +13,7 @@
 #include <set>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "cli/admin/trace_recording.h"
 #include "cli/locks/end_signal.h"
@@ -75,9 +76,7 @@ Status Watching::Prepare(const TraceCommand& command, const GlobalOptions& globa
   const Result<Micros> timeout = TimeoutOf(global);
   Result<config::Cluster> cluster = ClusterOf(global);
   for (const Status& status : {kinds.status(), timeout.status(), cluster.status()}) {
-    if (!status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(status);
   }
   html_ = command.html;
   if (!html_.empty() && (json_ || !command.kinds.empty())) {
@@ -135,9 +134,7 @@ Status Watching::SaveRecording() {
   }
   recording_->ReadDirectories();
   std::ofstream file;
-  if (Status opened = OpenHtml(std::ios::trunc, &file); !opened.ok()) {
-    return opened;
-  }
+  CAIRN_RETURN_IF_ERROR(OpenHtml(std::ios::trunc, &file));
   if (!(file << recording_->Html()).flush()) {
     return Status::Other("can't write " + html_ + ": " + std::strerror(errno));
   }

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/common/return_if_error.h"
 #include "cli/admin/wait_conditions.h"
 #include "cli/invocation.h"
 
@@ -33,9 +34,7 @@ Status CheckWaitConditions(const WaitConditions& wanted, client::Client* client)
   }
   nodes.insert(nodes.end(), wanted.down.begin(), wanted.down.end());
   for (const NodeId node : nodes) {
-    if (Status known = client->FindNode(node); !known.ok()) {
-      return known;
-    }
+    CAIRN_RETURN_IF_ERROR(client->FindNode(node));
   }
   return Status::Ok();
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/common/coding.h"
+#include "base/common/return_if_error.h"
 #include "formats/backup/contents.h"
 
 namespace cairn::cli {
@@ -17,9 +18,7 @@ Result<backup::BaseName> AddKeptHeadsOf(client::Client* client, NodeId node,
   for (Slot first = 0;;) {
     const Result<api::BackupPart> part = client::Expect<api::BackupPart>(client->Ask(
         node, api::BackupCall{BackupStep::kHeads, first, newest.size, 0, nodes->id}, true));
-    if (!part.ok()) {
-      return part.status();
-    }
+    CAIRN_RETURN_IF_ERROR(part.status());
     if (part->base > 0 &&
         (part->index_bytes == 0 || part->index_bytes > checkpoint::kMaxIndexBytes)) {
       return Status::Integrity("node " + std::to_string(node) + " reported an impossible base");

@@ -4,6 +4,7 @@
 #include <fstream>
 #include <system_error>
 
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "cli/offline/backup_files.h"
 #include "formats/backup/frame_reader.h"
@@ -55,9 +56,7 @@ Result<BackupPlace> LookAtBackupPlace(const std::string& file, const std::string
     return StillNeeded(file);
   }
   const Result<offline::BackupFiles> files = offline::OpenBackupFiles({file});
-  if (!files.ok()) {
-    return files.status();
-  }
+  CAIRN_RETURN_IF_ERROR(files.status());
   if (files->bytes > 0 && FrontOfFile(file) != backup::kMagic) {
     return Status::Usage(file + " exists and is not a backup; name another file, or remove it");
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "base/common/return_if_error.h"
 #include "cli/backup/piece_fetch.h"
 #include "formats/backup/contents.h"
 
@@ -25,9 +26,7 @@ Result<checkpoint::IndexPtr> FetchIndexOfBase(client::Client* client,
                    });
   while (bytes.size() < base.index_bytes) {
     const Result<std::string_view> piece = fetch.Next();
-    if (!piece.ok()) {
-      return piece.status();
-    }
+    CAIRN_RETURN_IF_ERROR(piece.status());
     bytes += piece.value();
   }
   const Result<checkpoint::IndexPtr> index = backup::ReadIndexOfBase(bytes, base);
@@ -45,9 +44,7 @@ Status CopyBase(
     backup::FileWriter* writer,
     const std::function<void(std::uint64_t done, std::uint64_t all, NodeId node)>& progress) {
   const Result<checkpoint::IndexPtr> fetched = FetchIndexOfBase(client, now, nodes);
-  if (!fetched.ok()) {
-    return fetched.status();
-  }
+  CAIRN_RETURN_IF_ERROR(fetched.status());
   const checkpoint::Index& index = *fetched.value();
   PieceFetch fetch(
       client, now, nodes.order,

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "formats/backup/contents.h"
 
 namespace cairn::cli {
@@ -23,9 +24,7 @@ Result<const Block*> BlockFetch::Next() {
 Status BlockFetch::Take(Slot slot, std::string_view encoded) {
   Result<BlockPtr> block =
       backup::ReadBlock(encoded, std::const_pointer_cast<Block>(std::exchange(block_, nullptr)));
-  if (!block.ok()) {
-    return block.status();
-  }
+  CAIRN_RETURN_IF_ERROR(block.status());
   block_ = std::move(block).value();
   if (block_->slot() != slot || (parent_ && block_->header.parent != *parent_)) {
     return Status::Integrity("its block does not link to the previous one");

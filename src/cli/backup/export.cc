@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/ops/scan.h"
+#include "base/common/return_if_error.h"
 #include "base/system/progress.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
@@ -34,9 +35,7 @@ class ExportLines {
 
   Status Add(const api::Entry& entry) {
     if (entry.lease != 0 && !leases_.contains(entry.lease)) {
-      if (Status asked = PrintLeases(entry.lease); !asked.ok()) {
-        return asked;
-      }
+      CAIRN_RETURN_IF_ERROR(PrintLeases(entry.lease));
       PrintLease(entry.lease, api::kMinLeaseSeconds);  // if it has ended since that revision
     }
     Print({{"key", text::BytesJson(entry.key)},

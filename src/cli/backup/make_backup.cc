@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "base/system/progress.h"
 #include "base/text/text.h"
@@ -39,9 +40,7 @@ struct MadeBackup {
 
 Result<backup::FileEnd> EndOfBackup(const std::string& path, system::Progress* progress) {
   const Result<offline::BackupFiles> files = offline::OpenBackupFiles({path});
-  if (!files.ok()) {
-    return files.status();
-  }
+  CAIRN_RETURN_IF_ERROR(files.status());
   return backup::ReadFileEnd(files->sources.back(), [&](std::uint64_t bytes) {
     progress->Show(bytes, files->sources.size() == 1 ? files->bytes : 0,
                    [] { return "checking the previous backup"; });
@@ -90,18 +89,14 @@ Result<client::HeadMemory::Met> MeetCluster(const Invocation& verb, client::Proo
 
 /// Lets the backup end with that head, and finds the nodes.
 Status EndBackupAt(client::Client* client, Result<client::HeadMemory::Met> head, MadeBackup* made) {
-  if (!head.ok()) {
-    return head.status();
-  }
+  CAIRN_RETURN_IF_ERROR(head.status());
   const chain::Head& signed_head = head->proven.head.head;
   if (!client->formed() || head->proof.slot + 1 != signed_head.size) {
     return Status::Integrity("a node has sent a head without its newest block; try again");
   }
   Result<BackupNodes> nodes =
       FindBackupNodes(client, head->proof, signed_head, made->start.first, made->nodes.id);
-  if (!nodes.ok()) {
-    return nodes.status();
-  }
+  CAIRN_RETURN_IF_ERROR(nodes.status());
   made->start.formed = *client->formed();
   made->start.last = head->proof.slot;
   made->nodes = std::move(nodes).value();
@@ -114,9 +109,7 @@ Result<MadeBackup> PlanBackup(const Invocation& verb, const BackupOrder& order,
   client::Client* const client = verb.client;
   const Result<backup::FileEnd> old =
       order.after.empty() ? backup::FileEnd{} : EndOfBackup(order.after, progress);
-  if (!old.ok()) {
-    return old.status();
-  }
+  CAIRN_RETURN_IF_ERROR(old.status());
   chain::Trusted trusted = order.trusted;
   trusted.advice =
       " to `cairn backup` and `cairn verify`, in cron jobs too, and make the next "
@@ -236,9 +229,7 @@ Result<MadeBackup> BackUp(const Invocation& verb, const BackupOrder& order) {
       order.file == "-" ? BackupPlace{} : FindBackupPlace(order.file, order.after);
   if (order.file != "-") {
     auto begun = place.ok() ? storage::DraftFile::Begin(place->path) : place.status();
-    if (!begun.ok()) {
-      return begun.status();
-    }
+    CAIRN_RETURN_IF_ERROR(begun.status());
     draft = std::move(begun).value();
     draft->RemoveAtSignals();
   } else if (verb.streams.to_terminal) {
@@ -248,9 +239,7 @@ Result<MadeBackup> BackUp(const Invocation& verb, const BackupOrder& order) {
   }
   system::Progress progress(system::Progress::Terminal());
   Result<MadeBackup> planned = PlanBackup(verb, order, &progress);
-  if (!planned.ok()) {
-    return planned;
-  }
+  CAIRN_RETURN_IF_ERROR(planned.status());
   MadeBackup made = std::move(planned).value();
   const auto sink = [&](std::string_view bytes) {
     return draft ? draft->Append(bytes) : WriteToOutput(verb.streams, bytes);

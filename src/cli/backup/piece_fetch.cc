@@ -5,6 +5,7 @@
 
 #include "base/common/coding.h"
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 
 namespace cairn::cli {
@@ -81,9 +82,7 @@ Status PieceFetch::AwaitPiece() {
       status = Status::Unavailable("it does not answer");
     }
   }
-  if (!status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(status);
   items_ = std::move(pieces_.front().items);
   unread_ = items_;
   pieces_.pop_front();

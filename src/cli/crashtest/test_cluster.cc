@@ -83,9 +83,7 @@ TestCluster::~TestCluster() {
 Status TestCluster::Start(const std::string& folder, std::uint16_t etcd_port, int endpoints) {
   const Result<config::Cluster> file =
       WriteTestClusterFile(folder + "/cluster.toml", etcd_port, &ports_);
-  if (!file.ok()) {
-    return file.status();
-  }
+  CAIRN_RETURN_IF_ERROR(file.status());
   std::vector<std::uint16_t> more_ports;
   for (int i = 1; i < kPortsForTheApplication + endpoints; ++i) {
     const Result<std::uint16_t> port = ports_.Choose();

@@ -11,6 +11,7 @@
 
 #include "api/json/transaction_json.h"
 #include "api/transaction_format.h"
+#include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "base/text/json_input.h"
 #include "base/text/lines.h"
@@ -165,19 +166,13 @@ class BatchRun {
   Status Run() {
     while (!reader_.ended()) {
       const Result<std::string> read = streams_.read_some(kMostBytes);
-      if (!read.ok()) {
-        return read.status();
-      }
+      CAIRN_RETURN_IF_ERROR(read.status());
       reader_.Add(read.value());
       while (const std::optional<text::Line> line = reader_.Next()) {
-        if (Status taken = Take(*line); !taken.ok()) {
-          return taken;
-        }
+        CAIRN_RETURN_IF_ERROR(Take(*line));
       }
       // The next line may come much later.
-      if (Status status = ReadsOn() ? Status::Ok() : Execute(); !status.ok()) {
-        return status;
-      }
+      CAIRN_RETURN_IF_ERROR(ReadsOn() ? Status::Ok() : Execute());
       streams_.out->flush();
     }
     if (const Status& error = reader_.error(); !error.ok()) {
@@ -186,11 +181,8 @@ class BatchRun {
     if (key_map_) {
       const text::Line line{"{", document_line_};
       const Status listed = export_.ListKeyMap(&*key_map_);
-      if (Status taken =
-              listed.ok() ? TakeParsed(line, *std::move(key_map_)) : EndAt(Wrong(line, listed));
-          !taken.ok()) {
-        return taken;
-      }
+      CAIRN_RETURN_IF_ERROR(listed.ok() ? TakeParsed(line, *std::move(key_map_))
+                                        : EndAt(Wrong(line, listed)));
     }
     const Status ended = !document_.empty() ? ParseJson({document_, document_line_}).status()
                          : refused_         ? Refusal()
@@ -408,9 +400,7 @@ class BatchRun {
           return keys_.contains(key);
         });
     if (conflicts || operations_.size() == kMostLines || bytes_ >= kMostBytes) {
-      if (Status status = Flush(); !status.ok()) {
-        return status;
-      }
+      CAIRN_RETURN_IF_ERROR(Flush());
     }
     sent_.push_back(line.sent);
     bytes_ += line.operation.key.size() + line.operation.value.size();

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/json/lease_id.h"
+#include "base/common/return_if_error.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
 
@@ -186,9 +187,7 @@ Status ExportReader::RewriteAsPut(text::Json* entry) {
   }
   const ValueForm form = FormOf(*entry);
   const bool is_consul = IsConsulEntry(*entry) && !is_in_export_;
-  if (Status status = is_consul ? DropConsulFields(entry) : Status::Ok(); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(is_consul ? DropConsulFields(entry) : Status::Ok());
   const bool has_value = !JsonField(*entry, "value").is_null();
   // Other entries without a value may come from a read with --keys-only, and must not be emptied.
   const bool is_folder =

@@ -12,6 +12,7 @@
 #include "api/json/transaction_names.h"
 #include "api/operation.h"
 #include "api/range.h"
+#include "base/common/return_if_error.h"
 #include "base/text/json_input.h"
 #include "base/text/mistake.h"
 #include "base/text/text.h"
@@ -56,9 +57,7 @@ Result<std::string> OneWord(const Line& line, std::size_t begin, std::size_t end
 
 Result<Compare> WithOperand(Compare compare, const Line& line, std::size_t at) {
   const Result<std::string> word = OneWord(line, at, line.text.size());
-  if (!word.ok()) {
-    return word.status();
-  }
+  CAIRN_RETURN_IF_ERROR(word.status());
   if (compare.field == Compare::Field::kValue) {
     compare.value = word.value();
     return compare;
@@ -115,9 +114,7 @@ Result<Compare> ParseCompare(const Line& line) {
     return Wrong(line, open, kCompareForm);
   }
   const Result<std::string> key = OneWord(line, open + 1, close);
-  if (!key.ok()) {
-    return key.status();
-  }
+  CAIRN_RETURN_IF_ERROR(key.status());
   Compare compare{.keys = {key.value(), {}}, .field = field->field};
   // All signs in a row are the relation: >= is not > with an operand that begins with =.
   const std::size_t relation = Skip(line, close + 1);
@@ -152,15 +149,11 @@ Result<api::Transaction> ParseParts(std::string_view text) {
     part = std::exchange(is_first, false) && FieldOf(*line) != nullptr ? 0 : part;
     if (part == 0) {
       Result<Compare> compare = ParseCompare(*line);
-      if (!compare.ok()) {
-        return compare.status();
-      }
+      CAIRN_RETURN_IF_ERROR(compare.status());
       transaction.compares.push_back(std::move(compare).value());
     } else if (part <= 2) {
       Result<api::TxnOperation> operation = ParseOperation(*line);
-      if (!operation.ok()) {
-        return operation.status();
-      }
+      CAIRN_RETURN_IF_ERROR(operation.status());
       if (part == 2 && (transaction.compares.empty() || transaction.then.empty())) {
         return Wrong(
             *line, Skip(*line, 0),
@@ -362,16 +355,12 @@ Result<api::TxnOperation> ParseOperation(const Line& line) {
     return Wrong(line, Skip(line, 0), kOperationForm);
   }
   OperationWords words;
-  if (Status status = words.Read(name, parsed.value(), line); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(words.Read(name, parsed.value(), line));
   if (parsed->Is("put")) {
     return PutOf(words, line);
   }
   Result<api::KeySpan> keys = SpanOf(words, line);
-  if (!keys.ok()) {
-    return keys.status();
-  }
+  CAIRN_RETURN_IF_ERROR(keys.status());
   if (const Status meant =
           parsed->Is("del") ? json::CheckDeleteAll(keys.value(), words.all, "--all") : Status::Ok();
       !meant.ok()) {
@@ -388,9 +377,7 @@ Result<api::TxnOperation> ParseOperation(const Line& line) {
 Result<api::Transaction> ParseTransaction(std::string_view bytes) {
   const Result<std::string> text = text::PlainText(bytes);
   Result<api::Transaction> parsed = text.ok() ? ParseEitherForm(text.value()) : text.status();
-  if (!parsed.ok()) {
-    return parsed;
-  }
+  CAIRN_RETURN_IF_ERROR(parsed.status());
   Status status = api::CheckTransaction(parsed.value());
   return status.ok() ? std::move(parsed) : std::move(status);
 }

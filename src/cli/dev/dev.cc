@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "cli/admin/wait_conditions.h"
 #include "cli/dev/background.h"
@@ -89,9 +90,7 @@ class DevConsole {
     global.config = cluster_file_;
     Result<std::unique_ptr<client::Client>> opened =
         OpenClient({&global, nullptr, RealStreams()}, 0);
-    if (!opened.ok()) {
-      return opened.status();
-    }
+    CAIRN_RETURN_IF_ERROR(opened.status());
     written_ = written;
     client_ = std::move(opened).value();
     const auto print = [screen = screen_](const std::string& text) { screen->Print(text); };
@@ -301,9 +300,7 @@ Status ServeDev(const DevCommand& command, DevSite* site, const DevOwner* owner,
                 site->background ? storage::FileDescriptor() : OpenDevLog(site->log()),
                 command.verbose);
   DevConsole console(site->cluster.path, &screen);
-  if (Status opened = console.Open(); !opened.ok()) {
-    return opened;
-  }
+  CAIRN_RETURN_IF_ERROR(console.Open());
   DevNodes nodes(site->cluster.path,
                  {kDevPort + ("=" + std::to_string(site->port)), kDevListen + ("=" + site->listen)},
                  [&screen](NodeId node, const std::string& line) { screen.PrintLine(node, line); });

@@ -13,6 +13,7 @@
 #include <system_error>
 #include <vector>
 
+#include "base/common/return_if_error.h"
 #include "cli/dev/dev.h"
 #include "cli/dev/dev_orders.h"
 #include "cli/render/render.h"
@@ -124,9 +125,7 @@ int PrintDevLog(const DevOrderWords& words, const std::string& directory, const 
 Result<std::string> OrderDevNodes(const std::string& verb, const DevOrderWords& words,
                                   const std::string& directory) {
   const Result<std::string> folder = FindDevFolder(words, directory);
-  if (!folder.ok()) {
-    return folder.status();
-  }
+  CAIRN_RETURN_IF_ERROR(folder.status());
   return OrderEachNode(verb, words.nodes, [&folder](const std::string& order) {
     return SendDevOrder(folder.value(), order);
   });

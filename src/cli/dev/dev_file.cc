@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "config/file_edit.h"
 #include "config/find_cluster_file.h"
@@ -71,9 +72,7 @@ Status ChooseFreePorts(config::NodeAddress* node, HeldPorts* ports) {
   for (std::uint16_t* const port :
        {&node->client_port, &node->peer_port, &node->http_port, &node->etcd_port}) {
     const Result<std::uint16_t> chosen = *port == 0 ? *port : ports->Choose();
-    if (!chosen.ok()) {
-      return chosen.status();
-    }
+    CAIRN_RETURN_IF_ERROR(chosen.status());
     *port = chosen.value();
   }
   return Status::Ok();
@@ -84,9 +83,7 @@ Result<config::Cluster> FindOrMakeDevFile(const std::string& path, NodeId nodes,
   config::Cluster file;
   if (std::error_code error; std::filesystem::exists(path, error)) {
     Result<config::Cluster> found = config::LoadCluster(path);
-    if (!found.ok()) {
-      return found;
-    }
+    CAIRN_RETURN_IF_ERROR(found.status());
     file = found.value();
     // A file with the cluster key belongs to a chain that may have recorded its ports.
     if (presence->ClaimPorts(LoopbackPortsOf(file)) || !CheckIsDevFile(file).ok() ||

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/keys/key_file.h"
 #include "base/system/clock.h"
 #include "cli/dev/dev_file.h"
@@ -51,9 +52,7 @@ Status RelistDevNode(client::Client& client, const client::Roll& roll, NodeId no
   } else if (file.nodes.empty()) {
     file.nodes = config::NodesOf(roll.table, client.cluster());
   }
-  if (Status status = RewriteDevFile(file, roll.cluster_key); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(RewriteDevFile(file, roll.cluster_key));
   for (const client::MemberState& state : roll.members) {
     if (state.connected && state.member.id != node) {
       (void)client::Reload(client, state.member.id);  // Its log has the reason of a failure.
@@ -84,9 +83,7 @@ Result<std::string> DevMembers::Change(Step step, NodeId node) {
   global.config = cluster_file_;
   const Result<std::unique_ptr<client::Client>> opened =
       OpenClient({&global, nullptr, RealStreams()}, 0);
-  if (!opened.ok()) {
-    return opened.status();
-  }
+  CAIRN_RETURN_IF_ERROR(opened.status());
   client::Client& client = *opened.value();
   client::Roll roll;
   Status status = CheckIsDevFile(client.cluster());
@@ -104,17 +101,13 @@ Result<std::string> DevMembers::AddWith(client::Client& client, const client::Ro
       ++node;
     }
   }
-  if (Status status = client::CheckMemberId(node); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(client::CheckMemberId(node));
   if (roll.Find(node) != nullptr) {
     return Status::Usage("node " + std::to_string(node) +
                          " is a member already; add without a number takes a free id");
   }
   const Result<config::NodeAddress> place = PlaceDevNode(client.cluster(), node, ports_);
-  if (!place.ok()) {
-    return place.status();
-  }
+  CAIRN_RETURN_IF_ERROR(place.status());
   config::NodeAddress entry = place.value();
   std::optional<keys::KeyFile> key;
   if (client.cluster().has_keys()) {
@@ -140,9 +133,7 @@ Result<std::string> DevMembers::RemoveWith(client::Client& client, const client:
              [](const client::Roll&) { return Status::Ok(); });
   if (outcome.result.ok()) {
     nodes_->End(node, SIGTERM);
-    if (Status status = RelistDevNode(client, outcome.roll, node, std::nullopt); !status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(RelistDevNode(client, outcome.roll, node, std::nullopt));
     outcome.result.value = "node " + std::to_string(node) + " is removed and switched off";
   }
   return DevChangeWords(outcome);

@@ -18,6 +18,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/system/signal_name.h"
 #include "cli/server/log.h"
 
@@ -239,9 +240,7 @@ Status DevNodes::EndRunning(NodeId node, int signal) {
 Status DevNodes::Restart(NodeId node) {
   const Result<config::Cluster> file =
       node == 0 ? config::LoadCluster(cluster_file_) : FileWith(node);
-  if (!file.ok()) {
-    return file.status();
-  }
+  CAIRN_RETURN_IF_ERROR(file.status());
   std::vector<config::NodeAddress> chosen = file->nodes;
   std::erase_if(chosen,
                 [node](const config::NodeAddress& each) { return node != 0 && each.id != node; });
@@ -276,9 +275,7 @@ std::map<NodeId, std::string> DevNodes::Ended() {
 
 Result<std::string> DevNodes::Damage(NodeId node) {
   const Result<config::Cluster> cluster = FileWith(node);
-  if (!cluster.ok()) {
-    return cluster.status();
-  }
+  CAIRN_RETURN_IF_ERROR(cluster.status());
   if (!cluster->allow_faults) {
     return Status::Denied(
         "this cluster allows no faults; set allow_faults = true under [cluster] in " +

@@ -7,6 +7,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "cli/dev/dev_file.h"
 #include "cli/offline/new_cluster_words.h"
 #include "client/link/acquaintance.h"
@@ -57,24 +58,18 @@ Status PrepareDevSite(const DevCommand& command, DevSite* site) {
       .started_in = config::IsClusterFileNamed("") ? "" : storage::AbsolutePath("."),
       .is_local = free_ports};
   Result<std::unique_ptr<config::DevPresence>> presence = config::DevPresence::Claim(dev);
-  if (!presence.ok()) {
-    return presence.status();
-  }
+  CAIRN_RETURN_IF_ERROR(presence.status());
   site->presence = std::move(presence).value();
   Result<config::Cluster> cluster =
       FindOrMakeDevFile(dev.file(), command.nodes, free_ports, &site->ports, site->presence.get());
-  if (!cluster.ok()) {
-    return cluster.status();
-  }
+  CAIRN_RETURN_IF_ERROR(cluster.status());
   site->cluster = std::move(cluster).value();
   const bool is_fixed =
       command.port ||
       (!free_ports && site->presence->ClaimPorts({kDevPagePort}) && site->ports.Hold(kDevPagePort));
   const Result<std::uint16_t> port =
       is_fixed ? command.port.value_or(kDevPagePort) : site->ports.Choose();
-  if (!port.ok()) {
-    return port.status();
-  }
+  CAIRN_RETURN_IF_ERROR(port.status());
   site->port = port.value();
   if (!is_fixed) {
     site->presence->ClaimPorts({site->port});
@@ -125,9 +120,7 @@ text::Json DevSiteJson(const DevSite& site) { return DevJsonOf(site, site.cluste
 
 Result<text::Json> DevStatusJson(const DevSite& site, const std::map<NodeId, int>& pids) {
   const Result<config::Cluster> file = config::LoadCluster(site.cluster.path);
-  if (!file.ok()) {
-    return file.status();
-  }
+  CAIRN_RETURN_IF_ERROR(file.status());
   text::Json json = DevJsonOf(site, file.value());
   for (text::Json& node : json["nodes"]) {
     const auto id = node["id"].get<NodeId>();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/common/check.h"
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "client/link/outcome_tracker.h"
 #include "client/link/wait_times.h"
@@ -46,9 +47,7 @@ Load::Load(config::Cluster cluster, LoadOptions options, client::Environment env
 
 Result<LoadResult> Load::Run(const OnProgress& on_progress) {
   on_progress_ = on_progress;
-  if (Status status = Connect(); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(Connect());
   const std::size_t standing = connections_.size();
   AssignClients();
   start_ = environment_.now();
@@ -82,9 +81,7 @@ Status Load::Connect() {
   view_.formed = environment_.formed;
   view_.kept_at = environment_.kept_at;
   for (std::size_t i = 0; i < options_.connections; ++i) {
-    if (Status status = Open(options_.nodes[i % options_.nodes.size()]); !status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(Open(options_.nodes[i % options_.nodes.size()]));
   }
   const Micros began = environment_.now();
   Micros now = began;
@@ -122,9 +119,7 @@ Status Load::Open(NodeId node) {
   CAIRN_CHECK(links_.contains(node), "a load goes to nodes of the cluster");
   const config::NodeAddress& address = links_.at(node).address();
   Result<std::unique_ptr<client::Transport>> transport = environment_.connect(address);
-  if (!transport.ok()) {
-    return transport.status();
-  }
+  CAIRN_RETURN_IF_ERROR(transport.status());
   connections_.emplace_back(address, std::move(transport).value());
   if (view_.formed) {
     connections_.back().transport()->MeantFor(*view_.formed);

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "cli/offline/new_directories.h"
 #include "storage/history/history_store.h"
@@ -34,9 +35,7 @@ Result<OldChain::Base> BackupChain::Open(const std::string& directory, const Pro
       progress(index->OffsetOf(number), index->file_bytes());
       return part(number);
     });
-    if (!file.ok()) {
-      return file.status();
-    }
+    CAIRN_RETURN_IF_ERROR(file.status());
     base_ = std::move(file).value();
     return base_->reader();
   };
@@ -44,15 +43,11 @@ Result<OldChain::Base> BackupChain::Open(const std::string& directory, const Pro
                   backup::SeriesOptions{store, may_end_unsigned_});
   // No kept head and no end comes before block 0.
   const Result<backup::Item> item = reader_->Next();
-  if (!item.ok()) {
-    return item.status();
-  }
+  CAIRN_RETURN_IF_ERROR(item.status());
   const BlockPtr& first = base_ == nullptr ? std::get<BlockPtr>(item.value())
                                            : std::get<backup::Base>(item.value()).blocks.front();
   const Result<chain::GenesisParameters> theirs = chain::ReadGenesis(*first);
-  if (!theirs.ok()) {
-    return theirs.status();
-  }
+  CAIRN_RETURN_IF_ERROR(theirs.status());
   if (theirs->name == cluster_.name && theirs->max_sessions == cluster_.max_sessions) {
     genesis_ = first;
     return base_;
@@ -67,9 +62,7 @@ Result<OldChain::Base> BackupChain::Open(const std::string& directory, const Pro
 Result<BlockPtr> BackupChain::NextBlock() {
   for (;;) {
     Result<backup::Item> item = reader_->Next();
-    if (!item.ok()) {
-      return item.status();
-    }
+    CAIRN_RETURN_IF_ERROR(item.status());
     if (const auto* head = std::get_if<backup::KeptHead>(&item.value())) {
       heads_.push_back(*head);
       continue;
@@ -83,9 +76,7 @@ Result<std::vector<BlockPtr>> BackupChain::Next() {
   std::vector<BlockPtr> blocks;
   for (std::size_t bytes = 0; blocks.size() < kPieceBlocks && bytes < kPieceBytes;) {
     Result<BlockPtr> block = NextBlock();
-    if (!block.ok()) {
-      return block.status();
-    }
+    CAIRN_RETURN_IF_ERROR(block.status());
     if (block.value() == nullptr) {
       break;
     }

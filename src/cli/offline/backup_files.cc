@@ -12,6 +12,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/system/shown_path.h"
 #include "cli/offline/file_source.h"
 #include "formats/backup/frame_reader.h"
@@ -58,9 +59,7 @@ Status AppendSeries(const std::string& directory, std::vector<std::string>* path
   bool has_full = false;
   for (const std::string& path : found) {
     const Result<backup::Start> start = backup::ReadFileStart(SourceAt(path));
-    if (!start.ok()) {
-      return start.status();
-    }
+    CAIRN_RETURN_IF_ERROR(start.status());
     if (start->first == 0 && std::exchange(has_full, true)) {
       return Status::Usage(directory + " has several full backups; name the files of one series");
     }
@@ -81,9 +80,7 @@ Result<std::vector<std::string>> WithArchiveFiles(const std::vector<std::string>
       continue;
     }
     const Result<std::vector<ArchiveFile>> archive = ListArchive(*path);
-    if (!archive.ok()) {
-      return archive.status();
-    }
+    CAIRN_RETURN_IF_ERROR(archive.status());
     const Slot reach = path + 1 == named.end() ? kUnknownReach : ReachOfBackup(path[1]);
     Slot last = 0;
     for (const ArchiveFile& file : archive.value()) {
@@ -170,16 +167,12 @@ Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths) {
     }
   }
   const Result<std::vector<std::string>> all = WithArchiveFiles(named);
-  if (!all.ok()) {
-    return all.status();
-  }
+  CAIRN_RETURN_IF_ERROR(all.status());
   BackupFiles files;
   bool sized = true;
   for (const std::string& path : all.value()) {
     Result<InputFile> file = OpenInputFile(path, "backup", "`cairn backup`");
-    if (!file.ok()) {
-      return file.status();
-    }
+    CAIRN_RETURN_IF_ERROR(file.status());
     sized = sized && file->bytes;
     files.bytes = sized ? files.bytes + *file->bytes : 0;
     files.sources.push_back(std::move(file).value().source);

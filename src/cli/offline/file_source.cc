@@ -12,6 +12,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "storage/files/files.h"
 
 namespace cairn::offline {
@@ -78,9 +79,7 @@ Result<std::string> ReadSource(const backup::Source& source, std::size_t count) 
   std::string bytes(count, '\0');
   for (std::size_t size = 0; size < bytes.size();) {
     const Result<std::size_t> read = source.read(std::span(bytes).subspan(size));
-    if (!read.ok()) {
-      return read.status();
-    }
+    CAIRN_RETURN_IF_ERROR(read.status());
     size += read.value();
     if (read.value() == 0) {
       bytes.resize(size);

@@ -6,6 +6,7 @@
 
 #include "base/common/check.h"
 #include "base/common/retention.h"
+#include "base/common/return_if_error.h"
 #include "base/common/version.h"
 #include "cli/offline/new_directories.h"
 #include "cli/offline/new_place.h"
@@ -36,9 +37,7 @@ class ImportRun {
     NewDirectories directories(blocks_.front(), options_.cluster, options_.cluster.nodes, partial);
     status = status.ok() ? directories.Make() : status;
     status = status.ok() ? MakeBase(&directories) : status;
-    if (!status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(status);
     Close(&directories);
     for (const auto& [node, signer] : directories.nodes()) {
       made_.directories.push_back({node, signer.incarnation, place + "/" + DirectoryName(node)});
@@ -129,9 +128,7 @@ class ImportRun {
           return true;
         });
     scratch_.reset();
-    if (!file.ok()) {
-      return file.status();
-    }
+    CAIRN_RETURN_IF_ERROR(file.status());
     made_.digest = file.value()->index()->digest();
     return directories->SetBase(file.value(), [this](std::uint64_t bytes, std::uint64_t all) {
       options_.progress("filling the directories", bytes, all);

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/system/scratch_file.h"
 #include "cli/offline/backup_files.h"
 #include "cli/offline/import_lines.h"
@@ -26,9 +27,7 @@ Result<std::string> PeekAtStart(backup::Source* source, std::size_t bytes) {
   std::size_t filled = 0;
   for (bool goes_on = true; goes_on && filled < start.size();) {
     const Result<std::size_t> count = source->read(std::span(start).subspan(filled));
-    if (!count.ok()) {
-      return count.status();
-    }
+    CAIRN_RETURN_IF_ERROR(count.status());
     filled += count.value();
     goes_on = count.value() > 0;
   }
@@ -65,9 +64,7 @@ Result<bolt::Input> CopyOfSnapshot(const backup::Source& source, const ImportPro
   std::string piece(kSnapshotCopiedAtATime, '\0');
   for (;;) {
     const Result<std::size_t> count = source.read(piece);
-    if (!count.ok()) {
-      return count.status();
-    }
+    CAIRN_RETURN_IF_ERROR(count.status());
     if (count.value() == 0) {
       return bolt::Input{source.name, copy->bytes(),
                          [copy](std::uint64_t offset, std::span<char> buffer) {
@@ -111,14 +108,10 @@ Result<ImportInput> OpenImportInput(const std::string& path, const ImportProgres
   }
   const Result<InputFile> file =
       OpenInputFile(path, "export or snapshot", "`cairn export` or `etcdctl snapshot save`");
-  if (!file.ok()) {
-    return file.status();
-  }
+  CAIRN_RETURN_IF_ERROR(file.status());
   backup::Source source = file->source;
   const Result<std::string> start = PeekAtStart(&source, bolt::kSignatureBytes);
-  if (!start.ok()) {
-    return start.status();
-  }
+  CAIRN_RETURN_IF_ERROR(start.status());
   if (!bolt::BeginsLikeBolt(start.value())) {
     return ImportInput{.source = std::make_unique<ImportLines>(source, file->bytes.value_or(0))};
   }

@@ -9,6 +9,7 @@
 
 #include "api/json/lease_id.h"
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 #include "base/text/json_input.h"
 #include "base/text/mistake.h"
 #include "base/text/text.h"
@@ -96,9 +97,7 @@ Status ImportLines::Wrong(const std::string& why) const {
 
 Status ImportLines::ReadPiece() {
   const Result<std::size_t> count = file_.read(piece_);
-  if (!count.ok()) {
-    return count.status();
-  }
+  CAIRN_RETURN_IF_ERROR(count.status());
   read_bytes_ += count.value();
   reader_.Add({piece_.data(), count.value()});
   return Status::Ok();
@@ -180,9 +179,7 @@ Result<ImportSource::Item> ImportLines::Next() {
     return more.ok() ? Wrong(std::string(kExportIsCut)) : more.status();
   }
   const Result<text::Json> line = Parse();
-  if (!line.ok()) {
-    return line.status();
-  }
+  CAIRN_RETURN_IF_ERROR(line.status());
   if (line->contains("key") || line->contains("value")) {
     ExportFields fields(line.value(),
                         {"key", "value", "create_revision", "mod_revision", "version", "lease"});
@@ -220,9 +217,7 @@ Result<ImportSource::Item> ImportLines::EndWith(const text::Json& line) {
         count, keys_));
   }
   const Result<bool> more = Advance();
-  if (!more.ok()) {
-    return more.status();
-  }
+  CAIRN_RETURN_IF_ERROR(more.status());
   return more.value() ? Wrong("the file has data after its last line; an import takes one export")
                       : Result<Item>(End{});
 }

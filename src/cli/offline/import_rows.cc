@@ -8,6 +8,7 @@
 
 #include "api/operation.h"
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "core/kv/record.h"
 #include "core/kv/store.h"
@@ -30,9 +31,7 @@ std::string BeyondLimit(std::string_view what, std::uint64_t bytes, std::size_t 
 Result<ImportCounts> ImportRows::Fill(ImportSource* source, const Fault& fault,
                                       const GoesOn& goes_on) {
   const Result<Revision> revision = source->Begin();
-  if (!revision.ok()) {
-    return revision.status();
-  }
+  CAIRN_RETURN_IF_ERROR(revision.status());
   if (revision.value() == 0 || revision.value() > kGreatestImportedNumber) {
     return Status::Usage(fmt::format("{}: the revision of a store is between 1 and {}, not {}",
                                      source->Where(), kGreatestImportedNumber, revision.value()));
@@ -42,9 +41,7 @@ Result<ImportCounts> ImportRows::Fill(ImportSource* source, const Fault& fault,
   std::uint64_t ended_at = 0;  // the bytes at the end of the last block
   for (std::uint64_t items = 1;; ++items) {
     const Result<ImportSource::Item> item = source->Next();
-    if (!item.ok()) {
-      return item.status();
-    }
+    CAIRN_RETURN_IF_ERROR(item.status());
     if (std::holds_alternative<ImportSource::End>(item.value())) {
       break;
     }
@@ -55,9 +52,7 @@ Result<ImportCounts> ImportRows::Fill(ImportSource* source, const Fault& fault,
     if (items % kImportedItemsAtATime == 0 || counts_.bytes - ended_at >= kImportedBytesAtATime) {
       table_->EndBlock();
       ended_at = counts_.bytes;
-      if (Status status = goes_on(counts_); !status.ok()) {
-        return status;
-      }
+      CAIRN_RETURN_IF_ERROR(goes_on(counts_));
     }
   }
   table_->EndBlock();

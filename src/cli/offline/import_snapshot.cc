@@ -7,6 +7,7 @@
 
 #include "base/common/coding.h"
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 #include "core/chain/sha256.h"
 
 namespace cairn::offline {
@@ -38,15 +39,10 @@ Result<Hash> ImportSnapshot::HashOf(bolt::Extent extent, bool shown) {
   for (std::uint64_t done = 0; done < extent.bytes; done += kHashedAtATime) {
     const Result<std::string_view> piece =
         file_.View({extent.offset + done, std::min(kHashedAtATime, extent.bytes - done)});
-    if (!piece.ok()) {
-      return piece.status();
-    }
+    CAIRN_RETURN_IF_ERROR(piece.status());
     sum.Add(piece.value());
-    if (Status status =
-            shown ? goes_on_("checking the snapshot", done, extent.bytes) : Status::Ok();
-        !status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(shown ? goes_on_("checking the snapshot", done, extent.bytes)
+                                : Status::Ok());
   }
   return sum.Finish();
 }
@@ -114,9 +110,7 @@ Status ImportSnapshot::NoteCompaction(const bolt::Element& element) {
   const Result<std::string_view> value =
       file_.View({element.value.offset,
                   std::min<std::uint64_t>(element.value.bytes, bolt::kMostRecordKeyBytes + 1)});
-  if (!value.ok()) {
-    return value.status();
-  }
+  CAIRN_RETURN_IF_ERROR(value.status());
   const std::optional<bolt::RecordKey> compacted = bolt::DecodeRecordKey(value.value());
   if (!compacted) {
     return file_.Damaged(element.key + " is no revision");
@@ -131,9 +125,7 @@ Status ImportSnapshot::NoteKey(const bolt::Element& element) {
   const Result<bolt::KeyRecord> record =
       place && !element.is_bucket ? bolt::ReadKeyRecord(&file_, element.value)
                                   : file_.Damaged("a record of the bucket `key` has no revision");
-  if (!record.ok()) {
-    return record.status();
-  }
+  CAIRN_RETURN_IF_ERROR(record.status());
   revision_ = std::max(revision_, place->revision);
   if (element.value.bytes == 0) {  // `etcdutl snapshot restore --bump-revision` leaves such a one.
     return Status::Ok();
@@ -144,15 +136,11 @@ Status ImportSnapshot::NoteKey(const bolt::Element& element) {
   }
   const Result<std::string_view> key =
       file_.View({record->key.offset, std::min<std::uint64_t>(record->key.bytes, kMaxKeyBytes)});
-  if (!key.ok()) {
-    return key.status();
-  }
+  CAIRN_RETURN_IF_ERROR(key.status());
   std::string row = kIndexedKey + std::string(key.value());
   if (record->key.bytes > kMaxKeyBytes) {  // It is a fault only if no later record deletes it.
     const Result<Hash> whole = HashOf(record->key, /*shown=*/false);
-    if (!whole.ok()) {
-      return whole.status();
-    }
+    CAIRN_RETURN_IF_ERROR(whole.status());
     row += ViewOf(whole->bytes);
   }
   return Index(row, place->is_deletion ? bolt::Extent{} : element.value);
@@ -198,9 +186,7 @@ Result<ImportSource::Item> ImportSnapshot::Next() {
 
 Result<ImportSource::Item> ImportSnapshot::LeaseAt(bolt::Extent extent) {
   const Result<bolt::LeaseRecord> lease = bolt::ReadLeaseRecord(&file_, extent);
-  if (!lease.ok()) {
-    return lease.status();
-  }
+  CAIRN_RETURN_IF_ERROR(lease.status());
   if (leases_.size() <= kMaxLeases) {
     leases_.insert(lease->id);
   }
@@ -211,16 +197,12 @@ Result<ImportSource::Item> ImportSnapshot::LeaseAt(bolt::Extent extent) {
 
 Result<ImportSource::Item> ImportSnapshot::KeyAt(bolt::Extent extent) {
   const Result<bolt::KeyRecord> record = bolt::ReadKeyRecord(&file_, extent);
-  if (!record.ok()) {
-    return record.status();
-  }
+  CAIRN_RETURN_IF_ERROR(record.status());
   at_ = record->revision;
   const bool key_fits = record->key.bytes <= kMaxKeyBytes;
   const Result<std::string_view> key =
       file_.View({record->key.offset, key_fits ? record->key.bytes : SomeNames::kBytes});
-  if (!key.ok()) {
-    return key.status();
-  }
+  CAIRN_RETURN_IF_ERROR(key.status());
   api::Entry entry{.key = std::string(key.value()),
                    .revision = record->revision,
                    .created = record->created,
@@ -230,9 +212,7 @@ Result<ImportSource::Item> ImportSnapshot::KeyAt(bolt::Extent extent) {
     return Item(OversizedKey{std::move(entry.key), record->key.bytes, record->value.bytes});
   }
   const Result<std::string_view> value = file_.View(record->value);
-  if (!value.ok()) {
-    return value.status();
-  }
+  CAIRN_RETURN_IF_ERROR(value.status());
   entry.value = value.value();
   if (entry.lease != 0 && leases_.size() <= kMaxLeases && !leases_.contains(entry.lease)) {
     entry.lease = 0;

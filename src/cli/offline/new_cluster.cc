@@ -7,6 +7,7 @@
 
 #include "api/operation.h"
 #include "base/common/retention.h"
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "cli/offline/new_directories.h"
 #include "core/chain/closing.h"
@@ -37,9 +38,7 @@ Result<OldChain::Base> Unstage(const OldChain::Base& file, const std::string& st
                                   : storage::MoveDurably(storage::CheckpointFolder(staged),
                                                          storage::CheckpointFolder(directory));
   status = status.ok() ? storage::DeleteTree(staged) : status;
-  if (!status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(status);
   if (file == nullptr) {
     return file;
   }
@@ -65,18 +64,14 @@ class ChainCopy {
     status = status.ok() ? CheckPoint() : status;
     const Micros wall = options_.wall();
     status = status.ok() ? chain::CheckClock(wall, read_->slot(), read_->header.time) : status;
-    if (!status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(status);
     chain::Closing plan = PlanClosing();
     plan.highest = std::max(machine().revision(), skipped_) + dropped_writes_;
     plan.bump = options_.bump;
     made_.is_bumped = options_.bump.has_value();
     made_.chain_ahead = read_->header.time - std::min(read_->header.time, wall);
     const Result<BlockPtr> closing = chain::SealClosing(*kept_, plan, wall);
-    if (!closing.ok()) {
-      return closing.status();
-    }
+    CAIRN_RETURN_IF_ERROR(closing.status());
     made_.decision = closing.value();
     made_.time = kept_->header.time;
     made_.revision = machine().revision();
@@ -120,9 +115,7 @@ class ChainCopy {
       options_.base_progress(all + done, 2 * all);
     };
     status = status.ok() ? directories_->SetBase(file, progress) : status;
-    if (!status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(status);
     for (const BlockPtr& block : directories_->base().blocks()) {
       NoteList(*block);
       kept_ = read_ = block;
@@ -172,10 +165,7 @@ class ChainCopy {
       }
       if (Wants(*piece->front())) {
         // A ledger that meets a full disk ends the process, and leaves its files.
-        if (Status room = CheckRoom(bytes - before, directories_->nodes().size(), partial_);
-            !room.ok()) {
-          return room;
-        }
+        CAIRN_RETURN_IF_ERROR(CheckRoom(bytes - before, directories_->nodes().size(), partial_));
         directories_->Append(piece.value(), [&] { Apply(piece.value()); });
       }
       for (const BlockPtr& block : piece.value()) {
@@ -307,9 +297,7 @@ Result<NewCluster> Fill(OldChain* old, const RebuildOptions& options, const std:
   const Result<OldChain::Base> file = status.ok() ? old->Open(staged, progress) : status;
   const Result<chain::GenesisParameters> parameters =
       file.ok() ? chain::ReadGenesis(*old->genesis()) : file.status();
-  if (!parameters.ok()) {
-    return parameters.status();
-  }
+  CAIRN_RETURN_IF_ERROR(parameters.status());
   NewDirectories directories(old->genesis(), parameters.value(), IdsOfNodes(options.nodes),
                              partial);
   status = directories.Make();
@@ -317,9 +305,7 @@ Result<NewCluster> Fill(OldChain* old, const RebuildOptions& options, const std:
       status.ok() ? Unstage(file.value(), staged, directories.first()) : status;
   Result<NewCluster> copied =
       base.ok() ? ChainCopy(old, options, &directories, partial).Run(base.value()) : base.status();
-  if (!copied.ok()) {
-    return copied;
-  }
+  CAIRN_RETURN_IF_ERROR(copied.status());
   NewCluster made = std::move(copied).value();
   for (NewDirectory& directory : made.directories) {
     directory.path.insert(0, place + "/");

@@ -6,6 +6,7 @@
 #include <span>
 #include <system_error>
 
+#include "base/common/return_if_error.h"
 #include "cli/offline/scratch_state.h"
 #include "core/chain/closing.h"
 #include "core/chain/ed25519.h"
@@ -60,25 +61,17 @@ Status NewDirectories::Make() {
   for (const NodeId node : ids_) {
     auto directory = storage::DataDirectory::Open(place_ + "/" + DirectoryName(node),
                                                   genesis_->hash, parameters_.name, node);
-    if (!directory.ok()) {
-      return directory.status();
-    }
+    CAIRN_RETURN_IF_ERROR(directory.status());
     const Result<chain::SignerSeed> seed = storage::SigningSeedOf(directory.value());
-    if (!seed.ok()) {
-      return seed.status();
-    }
+    CAIRN_RETURN_IF_ERROR(seed.status());
     nodes_[node] = {directory->identity().incarnation, chain::PublicHalf(seed.value())};
     directories_.push_back(std::move(directory).value());
   }
   Status status = storage::ReplaceFile(place_ + "/" + storage::kUnfinishedMark, "");
   status = status.ok() ? OpenLedgers() : status;
-  if (!status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(status);
   auto state = storage::State::Open(first(), {.writes_tallies = true});
-  if (!state.ok()) {
-    return state.status();
-  }
+  CAIRN_RETURN_IF_ERROR(state.status());
   state_ = std::move(state).value();
   machine_ = std::make_unique<kv::StateMachine>(state_.get(), parameters_.max_sessions);
   state_->SetRebuilding(true);
@@ -108,9 +101,7 @@ Status NewDirectories::SetBase(
   }
   status = status.ok() ? state_->LoadBase(file->reader(), count) : status;
   status = status.ok() ? CheckStateOfBase(*state_, *base_->blocks().back()) : status;
-  if (!status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(status);
   machine_ = std::make_unique<kv::StateMachine>(state_.get(), parameters_.max_sessions);
   replica::LedgerWrite write = WriteOf({}, index->slot());
   write.base = {base_->blocks().back(), index->digest(), index->version()};
@@ -123,9 +114,7 @@ Status NewDirectories::SetBase(
 Status NewDirectories::OpenLedgers() {
   for (const storage::DataDirectory& directory : directories_) {
     auto ledger = OpenLedgerOf(directory, genesis_, false);
-    if (!ledger.ok()) {
-      return ledger.status();
-    }
+    CAIRN_RETURN_IF_ERROR(ledger.status());
     ledger.value()->MoveHead();
     ledgers_.emplace_back(std::move(ledger).value())->SetLogging(false);
   }

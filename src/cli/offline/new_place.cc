@@ -10,6 +10,7 @@
 #include <string_view>
 #include <system_error>
 
+#include "base/common/return_if_error.h"
 #include "cli/offline/new_directories.h"
 #include "storage/files/files.h"
 
@@ -37,18 +38,14 @@ Status MoveNodesUp(const std::string& partial, const std::string& place) {
     const Result<bool> made = storage::Exists(partial + name);
     Status status = made.ok() && made.value() ? storage::MoveDurably(partial + name, place + name)
                                               : made.status();
-    if (!status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(status);
   }
   return storage::DeleteTree(partial);
 }
 
 /// Makes the place and locks it. Usage if another process works there.
 Result<storage::FileDescriptor> TakePartial(const std::string& partial) {
-  if (Status made = storage::MakeDirectories(partial); !made.ok()) {
-    return made;
-  }
+  CAIRN_RETURN_IF_ERROR(storage::MakeDirectories(partial));
   storage::FileDescriptor folder(::open(partial.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!folder.valid()) {
     return storage::SystemError("open", partial, errno, "Name another directory with --out.");
@@ -63,9 +60,7 @@ Result<storage::FileDescriptor> TakePartial(const std::string& partial) {
 /// Removes what an earlier attempt left. Usage if anything there can't come from one.
 Status ClearPartial(const std::string& partial) {
   const Result<std::vector<std::string>> names = storage::ListNames(partial);
-  if (!names.ok()) {
-    return names.status();
-  }
+  CAIRN_RETURN_IF_ERROR(names.status());
   // The mark is written before any ledger.
   const bool is_marked = std::ranges::find(names.value(), storage::kUnfinishedMark) != names->end();
   for (const std::string& name : names.value()) {
@@ -125,9 +120,7 @@ Status MakePlace(const std::string& out, const FillPlace& fill) {
   Status status = CheckFree(place);
   const Result<storage::FileDescriptor> lock = status.ok() ? TakePartial(partial) : status;
   status = lock.ok() ? ClearPartial(partial) : lock.status();
-  if (!status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(status);
   status = fill(place, partial);
   status = status.ok() ? CheckFree(place) : status;
   if (status.ok()) {

@@ -9,6 +9,7 @@
 #include <ostream>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/common/roster.h"
 #include "base/common/status.h"
 #include "base/system/clock.h"
@@ -95,9 +96,7 @@ Result<std::vector<Member>> NodesToRecover(const RecoverCommand& command,
   const Result<std::string> path = config::FindClusterFile(command.config);
   const Result<config::Cluster> file =
       path.ok() ? config::LoadCluster(path.value()) : path.status();
-  if (!file.ok()) {
-    return file.status();
-  }
+  CAIRN_RETURN_IF_ERROR(file.status());
   if (file->name != survivors.parameters.name) {
     return Status::Usage(fmt::format(
         "{} describes the cluster {}, and the directories belong to {}. Name the file of that "

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/common/return_if_error.h"
 #include "base/system/scratch_file.h"
 #include "core/kv/state_machine.h"
 
@@ -84,14 +85,10 @@ Result<std::unique_ptr<ScratchState>> ScratchState::Make(std::uintmax_t bytes,
                          storage::ErrnoText(errno));
   }
   std::unique_ptr<ScratchState> scratch(new ScratchState(path));
-  if (Status room = scratch->CheckRoom(bytes); !room.ok()) {
-    return room;
-  }
+  CAIRN_RETURN_IF_ERROR(scratch->CheckRoom(bytes));
   options.name = "replay";
   auto state = storage::State::Open(path, options);
-  if (!state.ok()) {
-    return state.status();
-  }
+  CAIRN_RETURN_IF_ERROR(state.status());
   scratch->state_ = std::move(state).value();
   return scratch;
 }

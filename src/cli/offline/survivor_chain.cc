@@ -9,6 +9,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "cli/offline/new_directories.h"
 #include "core/checkpoint/contents.h"
 #include "core/kv/state_machine.h"
@@ -189,16 +190,12 @@ Result<OldChain::Base> SurvivorChain::Open(const std::string& directory, const P
 }
 
 Result<std::vector<BlockPtr>> SurvivorChain::Next() {
-  if (Status formed = CheckFormed(); !formed.ok()) {
-    return formed;
-  }
+  CAIRN_RETURN_IF_ERROR(CheckFormed());
   std::vector<BlockPtr> blocks;
   for (std::size_t bytes = 0;
        last_->slot() < chosen_.head().tip && blocks.size() < kPieceBlocks && bytes < kPieceBytes;) {
     Result<BlockPtr> block = Above(*last_);
-    if (!block.ok()) {
-      return block.status();
-    }
+    CAIRN_RETURN_IF_ERROR(block.status());
     last_ = blocks.emplace_back(std::move(block).value());
     bytes += last_->encoded.size();
   }

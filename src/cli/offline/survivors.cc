@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/system/shown_path.h"
 #include "core/kv/state_machine.h"
 #include "storage/directory/identity.h"
@@ -109,9 +110,7 @@ class Ledgers {
     const auto aside = InQuarantine(*directory_, "ledger-");
     const auto guards = InQuarantine(*directory_, "guard-");
     for (const Status& status : {applied.status(), aside.status(), guards.status()}) {
-      if (!status.ok()) {
-        return status;
-      }
+      CAIRN_RETURN_IF_ERROR(status);
     }
     applied_ = applied.value();
     Status present = AddPresent();
@@ -119,9 +118,7 @@ class Ledgers {
       return present;
     }
     for (const std::string& path : aside.value()) {
-      if (Status added = Add(path, "its node has moved it aside.", guards.value()); !added.ok()) {
-        return added;
-      }
+      CAIRN_RETURN_IF_ERROR(Add(path, "its node has moved it aside.", guards.value()));
     }
     return found_.empty() ? Result<std::vector<Survivor>>(present) : std::move(found_);
   }
@@ -189,9 +186,7 @@ Result<std::vector<Survivor>> OpenDirectory(const std::string& path, std::option
         ", which recreates the identity; stop it, and name the copy. Or leave this directory "
         "out, if you can accept losing what only it holds.");
   }
-  if (!directory.ok()) {
-    return directory.status();
-  }
+  CAIRN_RETURN_IF_ERROR(directory.status());
   auto found = Ledgers(std::move(directory).value(), up_to).Open();
   if (found.status().code() == Code::kIntegrity) {
     return Status::Integrity("no block can be read in " + path + ": " + found.status().message() +
@@ -215,16 +210,12 @@ Status CheckSameCluster(const Survivor& first, const Survivor& other) {
 Status ReadGenesis(Survivors* survivors) {
   for (const Survivor& survivor : survivors->all) {
     Result<BlockPtr> genesis = survivor.ledger->Read(0);
-    if (!genesis.ok()) {
-      return genesis.status();
-    }
+    CAIRN_RETURN_IF_ERROR(genesis.status());
     if (genesis.value() == nullptr) {
       continue;
     }
     Result<chain::GenesisParameters> parameters = chain::ReadGenesis(*genesis.value());
-    if (!parameters.ok()) {
-      return parameters.status();
-    }
+    CAIRN_RETURN_IF_ERROR(parameters.status());
     survivors->genesis = std::move(genesis).value();
     survivors->parameters = std::move(parameters).value();
     return Status::Ok();
@@ -247,9 +238,7 @@ Result<Survivors> OpenSurvivors(const std::vector<std::string>& paths, std::opti
     }
     Result<std::vector<Survivor>> found =
         OpenDirectory(system::IsMissingSecret(path) ? path : seen.back(), up_to);
-    if (!found.ok()) {
-      return found.status();
-    }
+    CAIRN_RETURN_IF_ERROR(found.status());
     std::vector<Survivor> ledgers = std::move(found).value();
     std::ranges::move(ledgers, std::back_inserter(survivors.all));
   }
@@ -257,13 +246,9 @@ Result<Survivors> OpenSurvivors(const std::vector<std::string>& paths, std::opti
     return Status::Usage("name at least one directory");
   }
   for (const Survivor& survivor : survivors.all) {
-    if (Status same = CheckSameCluster(survivors.all.front(), survivor); !same.ok()) {
-      return same;
-    }
+    CAIRN_RETURN_IF_ERROR(CheckSameCluster(survivors.all.front(), survivor));
   }
-  if (Status read = ReadGenesis(&survivors); !read.ok()) {
-    return read;
-  }
+  CAIRN_RETURN_IF_ERROR(ReadGenesis(&survivors));
   return survivors;
 }
 
@@ -277,9 +262,7 @@ Result<std::size_t> ChooseSurvivor(const std::vector<Survivor>& survivors) {
     bool covers_all = true;
     for (const Survivor& other : survivors) {
       const Result<bool> covers = Covers(survivors[i], other);
-      if (!covers.ok()) {
-        return covers.status();
-      }
+      CAIRN_RETURN_IF_ERROR(covers.status());
       covers_all = covers_all && covers.value();
     }
     if (covers_all && (!best || rank(i) > rank(*best))) {

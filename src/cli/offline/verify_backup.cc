@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/system/progress.h"
 #include "base/text/text.h"
 #include "cli/offline/backup_files.h"
@@ -97,9 +98,7 @@ class BackupReplay {
 Result<BackupVerdict> VerifyBackup(const std::vector<std::string>& paths,
                                    const chain::Trusted& trusted, bool may_end_unsigned) {
   Result<BackupFiles> files = OpenBackupFiles(paths);
-  if (!files.ok()) {
-    return files.status();
-  }
+  CAIRN_RETURN_IF_ERROR(files.status());
   system::Progress progress(system::Progress::Terminal());
   const std::uint64_t bytes = files->bytes;
   BackupReplay replay(bytes, &progress);
@@ -109,18 +108,14 @@ Result<BackupVerdict> VerifyBackup(const std::vector<std::string>& paths,
   const backup::Summary& read = reader.summary();
   for (;;) {
     const Result<backup::Item> item = reader.Next();
-    if (!item.ok()) {
-      return item.status();
-    }
+    CAIRN_RETURN_IF_ERROR(item.status());
     if (std::holds_alternative<backup::End>(item.value())) {
       return BackupVerdict{read, replay.revision()};
     }
     if (const auto* block = std::get_if<BlockPtr>(&item.value())) {
       replay.Apply(**block);
     } else if (const auto* base = std::get_if<backup::Base>(&item.value())) {
-      if (Status loaded = replay.Load(*base); !loaded.ok()) {
-        return loaded;
-      }
+      CAIRN_RETURN_IF_ERROR(replay.Load(*base));
     }
     progress.Show(read.bytes, bytes, [&read] {
       return "verified up to slot " + text::CountText(read.last->slot()) + ", " +

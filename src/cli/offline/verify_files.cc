@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "storage/directory/signing_seed.h"
 #include "storage/files/files.h"
 #include "storage/ledger/ledger_fragments.h"
@@ -26,12 +27,8 @@ Result<std::unique_ptr<storage::State>> OpenDerived(const storage::DataDirectory
 }
 
 Status VerifyOtherFiles(const storage::DataDirectory& directory) {
-  if (Status key = storage::CheckSigningSeed(directory); !key.ok()) {
-    return key;
-  }
-  if (Status tables = storage::VerifyTables(directory.Sub("ledger")); !tables.ok()) {
-    return tables;
-  }
+  CAIRN_RETURN_IF_ERROR(storage::CheckSigningSeed(directory));
+  CAIRN_RETURN_IF_ERROR(storage::VerifyTables(directory.Sub("ledger")));
   if (Status index = OpenDerived(directory, "versions").status();
       !index.ok() && index.code() != Code::kNotFound) {
     return index;

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "api/situation.h"
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "core/chain/closing.h"
 #include "core/chain/head.h"
@@ -68,9 +69,7 @@ Status HistoryCheck::Begin(const storage::BaseFile& base) {
     return Status::Ok();
   }
   Result<chain::HistoryTree> tree = checkpoint::CheckHistory(file->reader());
-  if (!tree.ok()) {
-    return tree.status();
-  }
+  CAIRN_RETURN_IF_ERROR(tree.status());
   tree_ = std::move(tree).value();
   for (const BlockPtr& block : base.blocks()) {
     NoteSigners(*block);
@@ -175,9 +174,7 @@ Status HistoryCheck::Finish() const {
   }
   for (const auto& [size, kept] : kept_) {
     const Result<std::string> bytes = storage::ReadSmallFile(kept.path, kMostBytesOfAHead);
-    if (!bytes.ok()) {
-      return bytes.status();
-    }
+    CAIRN_RETURN_IF_ERROR(bytes.status());
     if (const Status checked = CheckHead(size, bytes.value()); !checked.ok()) {
       return Status::Integrity("the signed head " + kept.path + " is damaged: " +
                                checked.message() + ". Start the node, which repairs it.");

@@ -6,6 +6,7 @@
 
 #include "api/operation.h"
 #include "api/transaction_format.h"
+#include "base/common/return_if_error.h"
 #include "base/system/progress.h"
 #include "base/text/text.h"
 #include "cli/offline/backup_files.h"
@@ -40,16 +41,12 @@ bool MayWriteValue(const Request& request, const std::string& key, const std::st
 
 Result<BlockPtr> ReadArchivedBlock(const offline::ArchiveFile& file, Slot slot) {
   const Result<offline::BackupFiles> files = offline::OpenBackupFiles({file.path});
-  if (!files.ok()) {
-    return files.status();
-  }
+  CAIRN_RETURN_IF_ERROR(files.status());
   backup::FrameReader frames(files->sources.front());
   system::Progress progress(system::Progress::Terminal());
   for (Slot next = file.first;;) {
     const Result<std::optional<backup::Frame>> frame = frames.Next();
-    if (!frame.ok()) {
-      return frame.status();
-    }
+    CAIRN_RETURN_IF_ERROR(frame.status());
     if (!frame.value()) {
       break;
     }
@@ -103,9 +100,7 @@ Result<client::HeadMemory::Met> ReceiptFromArchive(client::Client* client,
     value = entry.range.entries.front().value;
   }
   const Result<std::vector<offline::ArchiveFile>> archive = offline::ListArchive(directory);
-  if (!archive.ok()) {
-    return archive.status();
-  }
+  CAIRN_RETURN_IF_ERROR(archive.status());
   Result<client::HeadMemory::Met> met = Status(
       Code::kCompacted, "no file in " + directory + " has the block at slot " +
                             std::to_string(call.slot) + "; name the archive of another node");

@@ -13,6 +13,7 @@
 
 #include "api/operation.h"
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "cli/proofs/archived_receipt.h"
 #include "cli/proofs/kept_heads.h"
@@ -441,17 +442,13 @@ Status CheckGetWithProof(const Words& words) {
     return Status::Usage("revisions begin at 1; omit --at for the newest one");
   }
   if (words.key.size() > kMaxKeyBytes || !words.is_range()) {
-    if (Status valid = api::CheckKey(words.key); !valid.ok()) {
-      return valid;
-    }
+    CAIRN_RETURN_IF_ERROR(api::CheckKey(words.key));
   }
   if (!words.end.empty() && (words.end <= words.key || words.end.size() > kMaxKeyBytes)) {
     return Status::Usage("--to takes a key that comes after KEY");
   }
   // A part from an earlier run would pass for a part of this proof.
-  if (Status unused = CheckUnused(words.file + ".part2"); !unused.ok()) {
-    return unused;
-  }
+  CAIRN_RETURN_IF_ERROR(CheckUnused(words.file + ".part2"));
   return words.file == "-" ? Status::Usage("--proof takes the name of a file, not standard output")
                            : CheckProofPath(words.file, "proof");
 }
@@ -472,9 +469,7 @@ struct SavedParts {
 /// With --after, all parts go into one file, which is saved with the last part.
 Status SavePart(const Words& words, const client::HeadMemory::Met& part, SavedParts* all) {
   const chain::Statement& statement = *part.proven.statement;
-  if (Status current = CheckCurrent(part); !current.ok()) {
-    return current;
-  }
+  CAIRN_RETURN_IF_ERROR(CheckCurrent(part));
   all->audit += chain::FormatProof(part.proof);
   if (all->audit.size() > chain::kMaxAuditBytes) {
     return {Code::kTooLarge,
@@ -484,9 +479,7 @@ Status SavePart(const Words& words, const client::HeadMemory::Met& part, SavedPa
   if (words.trust.after.empty() ||
       (statement.next.empty() && statement.next_position.revision == 0)) {
     const std::string file = all->NextFile(words);
-    if (Status saved = SaveNewProof(file, std::exchange(all->audit, {})); !saved.ok()) {
-      return saved;
-    }
+    CAIRN_RETURN_IF_ERROR(SaveNewProof(file, std::exchange(all->audit, {})));
     all->files.push_back(file);
   }
   all->first = all->first == 0 ? statement.question.begin.revision : all->first;

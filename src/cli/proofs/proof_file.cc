@@ -8,6 +8,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/system/shown_path.h"
 #include "base/text/lines.h"
 #include "base/text/mistake.h"
@@ -182,9 +183,7 @@ Result<chain::Proof> ReadProof(const std::string& path) {
 
 Result<ProofFile> OpenProof(const std::string& path, const chain::Trusted& trusted) {
   Result<chain::Proof> proof = ReadProof(path);
-  if (!proof.ok()) {
-    return proof.status();
-  }
+  CAIRN_RETURN_IF_ERROR(proof.status());
   Result<chain::Proven> proven = chain::CheckProof(proof.value(), trusted);
   return proven.ok() ? Result<ProofFile>({std::move(proof).value(), std::move(proven).value()})
                      : proven.status();

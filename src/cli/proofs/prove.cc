@@ -17,6 +17,7 @@
 #include "api/operation.h"
 #include "api/range.h"
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "base/system/shown_path.h"
 #include "base/text/mistake.h"
@@ -111,9 +112,7 @@ Status CheckAge(std::uint64_t max_age, const chain::Proven& proven) {
   const std::uint64_t now = system::WallNow() / kSecond;
   const std::uint64_t signed_at = proven.head.Time();
   const auto is_too_old = [&](std::uint64_t time) { return time < now && now - time > max_age; };
-  if (Status status = chain::CheckNotRecovered(proven); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(chain::CheckNotRecovered(proven));
   // Retired keys can sign any date.
   if (proven.retired != 0 && is_too_old(proven.retired_time / kSecond)) {
     return Status::Integrity("its keys were retired " + text::TimeText(proven.retired_time) +
@@ -156,9 +155,7 @@ Result<std::string> CompareWithMemory(const ProofFile& file, const chain::Truste
     return words;
   }
   const auto compared = memory.Compare(file.proof, file.proven);
-  if (!compared.ok()) {
-    return compared.status();
-  }
+  CAIRN_RETURN_IF_ERROR(compared.status());
   const client::HeadMemory::Comparison& known = compared.value();
   if (known.size == 0) {
     return std::string();
@@ -318,9 +315,7 @@ struct ProofChecker {
 
   Result<ProofFile> Check(chain::Proof proof) {
     Result<chain::Proven> proven = audit ? audit->Check(proof) : chain::CheckProof(proof, trusted);
-    if (!proven.ok()) {
-      return proven.status();
-    }
+    CAIRN_RETURN_IF_ERROR(proven.status());
     ProofFile file{std::move(proof), std::move(proven).value()};
     Status status =
         remembered ? CheckAgainstKnownHead(*remembered, file.proof, &file.proven) : Status::Ok();

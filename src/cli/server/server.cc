@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "base/common/check.h"
+#include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "base/system/log_context.h"
 #include "base/system/signal_name.h"
@@ -241,13 +242,9 @@ std::string DevListen() {
 /// The cluster file, with the key and the address that the command gives its node.
 Result<config::Cluster> ClusterToServe(const ServerCommand& command) {
   const auto file = config::FindClusterFile(command.config);
-  if (!file.ok()) {
-    return file.status();
-  }
+  CAIRN_RETURN_IF_ERROR(file.status());
   auto cluster = config::LoadCluster(file.value());
-  if (!cluster.ok()) {
-    return cluster.status();
-  }
+  CAIRN_RETURN_IF_ERROR(cluster.status());
   if (cluster->Find(command.id) == nullptr) {
     std::vector<NodeId> known;
     for (const config::NodeAddress& node : cluster->nodes) {
@@ -258,12 +255,8 @@ Result<config::Cluster> ClusterToServe(const ServerCommand& command) {
                          ", or name another file with --config");
   }
   cluster = config::WithNodeKey(std::move(cluster).value(), command.id, command.key);
-  if (!cluster.ok()) {
-    return cluster.status();
-  }
-  if (Status safe = config::CheckListen(cluster.value(), command.id, command.listen); !safe.ok()) {
-    return safe;
-  }
+  CAIRN_RETURN_IF_ERROR(cluster.status());
+  CAIRN_RETURN_IF_ERROR(config::CheckListen(cluster.value(), command.id, command.listen));
   config::Cluster placed = std::move(cluster).value();
   placed.listen = command.listen;
   return placed;

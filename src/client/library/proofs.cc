@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/common/return_if_error.h"
 #include "base/keys/key.h"
 #include "base/text/lines.h"
 #include "base/text/text.h"
@@ -39,9 +40,7 @@ Result<chain::Proven> CheckProofFile(const std::string& file, const std::string&
   const Result<std::string> bare = text::BareText(file);
   Result<chain::Proof> parsed =
       bare.ok() ? chain::ParseProof(bare.value()) : Status::Integrity(bare.status().message());
-  if (!parsed.ok()) {
-    return parsed.status();
-  }
+  CAIRN_RETURN_IF_ERROR(parsed.status());
   *proof = std::move(parsed).value();
   return chain::CheckProof(*proof, trusted);
 }
@@ -57,9 +56,7 @@ Result<chain::ProofGroup> CheckParts(const std::vector<std::string>& parts,
   for (const std::string& part : parts) {
     Result<chain::Proven> checked =
         CheckProofFile(part, cluster_key, recoveries, &parsed->emplace_back());
-    if (!checked.ok()) {
-      return checked.status();
-    }
+    CAIRN_RETURN_IF_ERROR(checked.status());
     all.push_back(&proven->emplace_back(std::move(checked).value()));
   }
   const std::vector<chain::ProofGroup> groups = chain::GroupParts(all);

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "api/ops/queue.h"
+#include "base/common/return_if_error.h"
 
 namespace cairn::client {
 namespace {
@@ -33,9 +34,7 @@ bool IsPlace(const api::Entry& entry, const std::string& prefix) {
 
 Result<Revision> AwaitTurn(const std::string& queue, const std::string& value, KeptLease* lease,
                            Client* client, const std::function<bool()>& goes_on) {
-  if (Status granted = lease->Grant(); !granted.ok()) {
-    return granted;
-  }
+  CAIRN_RETURN_IF_ERROR(lease->Grant());
   // A watch must be answered within the client's timeout, which the lease shortens to its grace time.
   ops::WatchQuery watch = client->WatchOf({});
   watch.wait_ms =
@@ -87,9 +86,7 @@ Status Observe(const std::string& queue, Client* client, const std::function<boo
     if (status.code() == Code::kUnavailable) {
       continue;
     }
-    if (!status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(status);
     if (const Revision created = first ? first->created : 0; last != created) {
       last = created;
       see(first ? &*first : nullptr);

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "base/common/return_if_error.h"
+
 namespace cairn::chain {
 namespace {
 
@@ -95,9 +97,7 @@ Result<Proven> Audit::Check(const Proof& proof) {
   Trusted claimed{trusted_.cluster_key, trusted_.recoveries};
   claimed.recoveries.merge(ClaimedBy(proof).recoveries);
   Result<Proven> checked = CheckProof(proof, claimed);
-  if (!checked.ok()) {
-    return checked;
-  }
+  CAIRN_RETURN_IF_ERROR(checked.status());
   Proven proven = std::move(checked).value();
   const Base& base = BaseOf(proven);
   proven.continued = base.continued;
@@ -107,9 +107,7 @@ Result<Proven> Audit::Check(const Proof& proof) {
   Status status = CheckNoRestore(base.list, proven);
   status = status.ok() ? CheckHistory(base.head, &proven) : status;
   status = status.ok() ? CheckLists(base.list, proof, &proven) : status;
-  if (!status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(status);
   const Base own{proven.head.head, proven.lists.back(), *proven.continued};
   Base& stored = bases_.try_emplace(own.head.size, own).first->second;
   if (stored.head == own.head && stored.list.slot < own.list.slot) {

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/common/return_if_error.h"
 #include "core/chain/block_format.h"
 
 namespace cairn::chain {
@@ -78,15 +79,11 @@ std::vector<Member> EntriesAt(Slot slot, const Members& before, std::vector<Memb
 }
 
 Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros wall) {
-  if (Status clock = CheckClock(wall, last.slot(), last.header.time); !clock.ok()) {
-    return clock;
-  }
+  CAIRN_RETURN_IF_ERROR(CheckClock(wall, last.slot(), last.header.time));
   const Micros time = wall - wall % kRevisionTick;  // TimeOfRevision gives exactly this.
   const Result<Revision> revision = closing.bump ? BumpRevision(closing, *closing.bump)
                                                  : RevisionFromClock(time, closing.highest);
-  if (!revision.ok()) {
-    return revision.status();
-  }
+  CAIRN_RETURN_IF_ERROR(revision.status());
   const Members& before = closing.members;
   const Members after{.all = EntriesAt(last.slot() + 1, before, closing.nodes, closing.keys)};
   const auto entry = [](const Member& node) { return std::tie(node.id, node.role, node.address); };

@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "api/range.h"
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 
 namespace cairn::chain {
@@ -87,9 +88,7 @@ Status CheckSequence(const Parts& parts) {
     if (StartOf(parts[i]) != expected) {
       break;
     }
-    if (Status joint = i == 0 ? Status::Ok() : CheckJoint(*parts[i - 1], *parts[i]); !joint.ok()) {
-      return joint;
-    }
+    CAIRN_RETURN_IF_ERROR(i == 0 ? Status::Ok() : CheckJoint(*parts[i - 1], *parts[i]));
   }
   return expected == Cursor() ? Status::Ok() : MissingPart(expected);
 }
@@ -239,9 +238,7 @@ std::string AdviceAfterRestore(const ProofGroup& group, Revision restored) {
 }
 
 Status CheckAppendOnly(const Demands& demands, const ProofGroup& group) {
-  if (Status whole = CheckSequence(group.parts); !whole.ok()) {
-    return whole;
-  }
+  CAIRN_RETURN_IF_ERROR(CheckSequence(group.parts));
   const Revision first = StartOf(group.parts.front()).second.revision;
   if (first != 1 && !IsAccepted(demands, {1, first - 1})) {
     return Status::Integrity("the proof begins at revision " + std::to_string(first) +
@@ -380,10 +377,7 @@ Status CheckDemands(const Demands& demands, const ProofGroup& group) {
   }
   const bool newest =
       demands.newest || (!demands.at && (demands.append_only || !demands.absent.empty()));
-  if (Status status = group.status.ok() && newest ? CheckNewest(demands, group) : group.status;
-      !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(group.status.ok() && newest ? CheckNewest(demands, group) : group.status);
   if (demands.at && demands.at != LastRevision(group.parts.back())) {
     return Status::Integrity("the proof is for revision " +
                              std::to_string(LastRevision(group.parts.back())));

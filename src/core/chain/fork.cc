@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/common/check.h"
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 
 namespace cairn::chain {
@@ -64,13 +65,9 @@ std::string FormatFork(const Fork& fork) {
 Result<Fork> ParseFork(std::string_view file) {
   std::string_view rest = file.starts_with(kForkLine) ? file.substr(kForkLine.size()) : "";
   Result<Proof> older = TakeProof(kOlder, &rest);
-  if (!older.ok()) {
-    return older.status();
-  }
+  CAIRN_RETURN_IF_ERROR(older.status());
   Result<Proof> newer = TakeProof(kNewer, &rest);
-  if (!newer.ok()) {
-    return newer.status();
-  }
+  CAIRN_RETURN_IF_ERROR(newer.status());
   return rest.empty() ? Result<Fork>({std::move(older).value(), std::move(newer).value()})
                       : Status::Integrity("the evidence has bytes after its end");
 }

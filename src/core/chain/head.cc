@@ -7,6 +7,7 @@
 
 #include "base/common/check.h"
 #include "base/common/coding.h"
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 
 namespace cairn::chain {
@@ -99,13 +100,9 @@ std::uint64_t SignedHead::Time() const {
 Result<SignedHead> OpenHead(std::string_view note, std::string_view origin,
                             const Signers& signers) {
   const Result<Note> parsed = ParseNote(note);
-  if (!parsed.ok()) {
-    return parsed.status();
-  }
+  CAIRN_RETURN_IF_ERROR(parsed.status());
   Result<Head> head = ParseHead(parsed->text);
-  if (!head.ok()) {
-    return head.status();
-  }
+  CAIRN_RETURN_IF_ERROR(head.status());
   if (head->origin != origin) {
     return Status::Integrity("the head belongs to another cluster: " +
                              text::Quote(head->origin, 80));

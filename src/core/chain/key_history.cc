@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/common/return_if_error.h"
+
 namespace cairn::chain {
 
 bool CheckedHead::IsSignedByMajority(const SignerList& list) const {
@@ -35,9 +37,7 @@ void KeyHistory::Add(const std::string& origin, const SignerList& list) {
 Result<CheckedHead> KeyHistory::Check(std::string_view bytes) const {
   const Result<Note> note = ParseNote(bytes);
   const Result<Head> head = note.ok() ? ParseHead(note->text) : note.status();
-  if (!head.ok()) {
-    return head.status();
-  }
+  CAIRN_RETURN_IF_ERROR(head.status());
   CheckedHead checked{head.value(), {}, {}};
   Note valid{note->text, {}};
   for (const NoteSignature& line : note->signatures) {

@@ -6,6 +6,7 @@
 
 #include "base/common/coding.h"
 #include "base/common/printable.h"
+#include "base/common/return_if_error.h"
 #include "base/text/mistake.h"
 #include "base/text/text.h"
 #include "core/chain/sha256.h"
@@ -51,9 +52,7 @@ Result<Note> ParseNote(std::string_view bytes) {
     return NoNote("it has no empty line before its signatures");
   }
   Result<std::vector<NoteSignature>> signatures = ParseSignatures(bytes, end + 2);
-  if (!signatures.ok()) {
-    return signatures.status();
-  }
+  CAIRN_RETURN_IF_ERROR(signatures.status());
   return Note{std::string(bytes.substr(0, end + 1)), std::move(signatures).value()};
 }
 

@@ -6,6 +6,7 @@
 #include "api/operation.h"
 #include "api/transaction_format.h"
 #include "base/common/coding.h"
+#include "base/common/return_if_error.h"
 #include "core/chain/block_format.h"
 #include "core/chain/record.h"
 #include "core/chain/sha256.h"
@@ -17,9 +18,7 @@ std::string AtSlot(Slot slot) { return "at slot " + std::to_string(slot); }
 
 Result<ProvenRequest> OpenRequest(const BlockHeader& block, const RequestProof& proof) {
   Result<Request> request = DecodeRecord(proof.record);
-  if (!request.ok()) {
-    return request.status();
-  }
+  CAIRN_RETURN_IF_ERROR(request.status());
   ProvenRequest proven{proof.index, proof.shown, std::move(request).value(), {}};
   if (proof.shown) {
     if (api::IsTransaction(proven.request.op) &&
@@ -132,21 +131,15 @@ class Walk {
 
   Status Change(const ProofStep& step, decltype(&SignersAfter) signers_after) {
     const Result<BlockHeader> block = DecodeHeader(step.header);
-    if (!block.ok()) {
-      return block.status();
-    }
+    CAIRN_RETURN_IF_ERROR(block.status());
     const Result<ProvenRequest> request = OpenRequest(block.value(), step.request);
-    if (!request.ok()) {
-      return request.status();
-    }
+    CAIRN_RETURN_IF_ERROR(request.status());
     if (!request->shown || !NamesSigners(request->request)) {
       return Status::Integrity("the request " + AtSlot(block->slot) +
                                " does not say who signs heads");
     }
     Result<SignerList> after = signers_after(signers_, block->slot, request->request.value);
-    if (!after.ok()) {
-      return after.status();
-    }
+    CAIRN_RETURN_IF_ERROR(after.status());
     signers_ = std::move(after).value();
     lists_.push_back({block->slot, Sha256(step.header), block->time,
                       DecodeSigners(request->request.value)->last, signers_.signers,
@@ -157,9 +150,7 @@ class Walk {
 
   Status Open(std::string_view note) {
     Result<SignedHead> head = OpenHead(note, trusted_.cluster_key, signers_.signers);
-    if (!head.ok()) {
-      return head.status();
-    }
+    CAIRN_RETURN_IF_ERROR(head.status());
     head_ = std::move(head).value();
     return CheckQuorum(head_, signers_.signers);
   }
@@ -238,9 +229,7 @@ Result<Proven> WithStatement(const Proof& proof, Proven proven) {
     return proven;
   }
   Result<Statement> statement = OpenStatement(*proof.statement, proven.head.head, proven.signers);
-  if (!statement.ok()) {
-    return statement.status();
-  }
+  CAIRN_RETURN_IF_ERROR(statement.status());
   const Question& question = statement->question;
   const bool fits = proof.request
                         ? statement->is_outcome() && question.slot == proof.slot &&
@@ -330,17 +319,11 @@ Result<Proven> CheckProof(const Proof& proof, const Trusted& trusted) {
       return Status::Integrity(
           "the heads of the proof are misplaced: each part but the last needs its own");
     }
-    if (Status status = walk.Take(leg, last ? proof.head : leg.head); !status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(walk.Take(leg, last ? proof.head : leg.head));
   }
-  if (Status status = walk.Finish(proof.head); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(walk.Finish(proof.head));
   Result<BlockHeader> block = DecodeHeader(proof.header);
-  if (!block.ok()) {
-    return block.status();
-  }
+  CAIRN_RETURN_IF_ERROR(block.status());
   if (block->slot != proof.slot) {
     return Status::Integrity("the block says that it is " + AtSlot(block->slot) +
                              ", and the proof puts it at " + std::to_string(proof.slot));
@@ -361,9 +344,7 @@ Result<Proven> CheckProof(const Proof& proof, const Trusted& trusted) {
     return status.ok() ? WithStatement(proof, std::move(proven)) : status;
   }
   Result<ProvenRequest> request = OpenRequest(proven.block, *proof.request);
-  if (!request.ok()) {
-    return request.status();
-  }
+  CAIRN_RETURN_IF_ERROR(request.status());
   proven.request = std::move(request).value();
   return WithStatement(proof, std::move(proven));
 }

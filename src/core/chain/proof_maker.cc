@@ -9,6 +9,7 @@
 
 #include "base/common/check.h"
 #include "base/common/coding.h"
+#include "base/common/return_if_error.h"
 #include "base/common/signers.h"
 #include "base/text/plural.h"
 #include "core/chain/block_format.h"
@@ -38,9 +39,7 @@ struct KnownHead {
 
 Result<KnownHead> Read(const std::string& text) {
   Result<Note> note = ParseNote(text);
-  if (!note.ok()) {
-    return note.status();
-  }
+  CAIRN_RETURN_IF_ERROR(note.status());
   Result<Head> head = ParseHead(note->text);
   return head.ok() ? Result<KnownHead>({std::move(note).value(), std::move(head).value()})
                    : head.status();
@@ -91,18 +90,14 @@ class LegMaker {
       : archive_(archive), heads_(std::move(heads)), start_below_(start_below) {}
 
   Result<std::vector<ProofLeg>> Make() {
-    if (Status status = FindKeptList(); !status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(FindKeptList());
     std::vector<ProofLeg> legs;
     while (size_ < heads_.back().head.size) {
       std::vector<const Block*> given;  // changes whose blocks the user knows
       bool skips = false;
       if (known_ == 0 && !archive_.changes.empty()) {
         given.push_back(archive_.changes.front().get());
-        if (Status status = Apply(); !status.ok()) {
-          return status;
-        }
+        CAIRN_RETURN_IF_ERROR(Apply());
         skips = SkipToRenewal();
       }
       const KnownHead* next = Farthest(list_, NextIfFlagged());
@@ -118,9 +113,7 @@ class LegMaker {
             "this node has no head yet that a majority of the members has signed; try again");
       }
       Result<ProofLeg> leg = LegTo(*next, std::move(given));
-      if (!leg.ok()) {
-        return leg.status();
-      }
+      CAIRN_RETURN_IF_ERROR(leg.status());
       legs.push_back(std::move(leg).value());
     }
     return CountOf(list_).HasQuorum(heads_.back())
@@ -213,9 +206,7 @@ class LegMaker {
     const Block& block = *archive_.changes[known_];
     const Request& request = block.requests[IndexIn(block)];
     Result<SignerList> after = SignersAfter(list_, block.slot(), request.value);
-    if (!after.ok()) {
-      return after.status();
-    }
+    CAIRN_RETURN_IF_ERROR(after.status());
     list_ = std::move(after).value();
     ++known_;
     return Status::Ok();
@@ -255,9 +246,7 @@ class LegMaker {
     }
     while (known_ < archive_.changes.size() && archive_.changes[known_]->slot() < size) {
       steps.push_back(archive_.changes[known_].get());
-      if (Status status = Apply(); !status.ok()) {
-        return status;
-      }
+      CAIRN_RETURN_IF_ERROR(Apply());
     }
     for (const Block* block : steps) {
       std::optional<MerklePath> path = InclusionPath(block->slot(), size, roots);
@@ -306,9 +295,7 @@ Status SetHeadAndLegs(const Archive& archive, KnownHead head, Slot start_below, 
   start_below = std::min(archive.after == 0 ? start_below : archive.after, head.head.size);
   heads.push_back(std::move(head));
   Result<std::vector<ProofLeg>> legs = LegMaker(archive, std::move(heads), start_below).Make();
-  if (!legs.ok()) {
-    return legs.status();
-  }
+  CAIRN_RETURN_IF_ERROR(legs.status());
   proof->legs = std::move(legs).value();
   return Status::Ok();
 }
@@ -324,9 +311,7 @@ Result<OlderRoot> OlderRootOf(const Archive& archive, std::uint64_t older, std::
 Result<Proof> ProveUnder(const Archive& archive, Proof proof, const std::string& head,
                          Slot start_below) {
   const Result<KnownHead> known = Read(head);
-  if (!known.ok()) {
-    return known.status();
-  }
+  CAIRN_RETURN_IF_ERROR(known.status());
   if (proof.slot >= known->head.size) {
     return Status::Usage("the block at slot " + std::to_string(proof.slot) +
                          " is not in the head of " + std::to_string(known->head.size) + " blocks");
@@ -346,9 +331,7 @@ Result<Proof> ProveUnder(const Archive& archive, Proof proof, const std::string&
       archive.after != 0 && archive.after <= size && archive.tiles.Covers(archive.after - 1);
   Result<OlderRoot> after =
       has_path ? OlderRootOf(archive, archive.after, size) : OlderRoot{archive.after, {}, {}};
-  if (!after.ok()) {
-    return after.status();
-  }
+  CAIRN_RETURN_IF_ERROR(after.status());
   proof.after = std::move(after).value();
   const Status status = SetHeadAndLegs(archive, known.value(), start_below, &proof);
   return status.ok() ? Result<Proof>(std::move(proof)) : status;
@@ -408,9 +391,7 @@ Result<Proof> ProveHead(const Archive& archive, const Block& block, std::uint64_
                                          std::to_string(older) + " blocks");
   }
   Result<OlderRoot> root = OlderRootOf(archive, older, size);
-  if (!root.ok()) {
-    return root.status();
-  }
+  CAIRN_RETURN_IF_ERROR(root.status());
   Proof proven = std::move(made).value();
   proven.older = std::move(root).value();
   return proven;

@@ -7,6 +7,7 @@
 
 #include "base/common/check.h"
 #include "base/common/coding.h"
+#include "base/common/return_if_error.h"
 #include "base/common/signers.h"
 #include "core/chain/block_format.h"
 #include "core/chain/merkle.h"
@@ -88,17 +89,13 @@ Result<std::map<Slot, BlockPtr>> BlocksToKeep(const Source& source) {
   std::map<Slot, BlockPtr> blocks;
   const auto keep = [&](Slot slot) -> Status {
     Result<BlockPtr> block = source.block(slot);
-    if (!block.ok()) {
-      return block.status();
-    }
+    CAIRN_RETURN_IF_ERROR(block.status());
     CAIRN_CHECK(block.value()->slot() == slot, "a source gives the block that was asked for");
     blocks[slot] = std::move(block).value();
     return Status::Ok();
   };
   for (const Slot slot : {Slot{0}, Slot{1}, source.slot}) {
-    if (Status kept = keep(slot); !kept.ok()) {
-      return kept;
-    }
+    CAIRN_RETURN_IF_ERROR(keep(slot));
   }
   std::optional<Slot> list = 0;
   if (const std::optional<std::string> row = RowOfTable(*source.table, kv::kSignersRow)) {
@@ -107,9 +104,7 @@ Result<std::map<Slot, BlockPtr>> BlocksToKeep(const Source& source) {
         signers.ok() && signers->last <= source.slot ? std::optional(signers->last) : std::nullopt;
   }
   for (; list && *list != 0; list = ListBefore(*blocks.at(*list))) {
-    if (Status kept = keep(*list); !kept.ok()) {
-      return kept;
-    }
+    CAIRN_RETURN_IF_ERROR(keep(*list));
   }
   if (!list) {
     return NoCheckpoint(Code::kIntegrity, source, "the state's signers are not those of the chain");
@@ -174,16 +169,12 @@ Status AddTiles(const Source& source, const std::map<Slot, BlockPtr>& blocks, Fi
     for (std::uint64_t number = 0; HashesOfTile(level, number, source.slot) > 0;
          number = kept->Next(level, number + 1)) {
       const Result<std::vector<Hash>> hashes = TileOfSource(source, level, number, newest);
-      if (!hashes.ok()) {
-        return hashes.status();
-      }
+      CAIRN_RETURN_IF_ERROR(hashes.status());
       head.Clear();
       for (const Hash& hash : hashes.value()) {
         head.Digest(hash);
       }
-      if (Status added = writer->Add({TileRowKey(level, number), head.bytes()}); !added.ok()) {
-        return added;
-      }
+      CAIRN_RETURN_IF_ERROR(writer->Add({TileRowKey(level, number), head.bytes()}));
     }
   }
   return Status::Ok();
@@ -278,9 +269,7 @@ Result<IndexPtr> Write(const Source& source, const Sink& sink) {
                         "the state is at slot " + std::to_string(position ? position->slot : 0));
   }
   const Result<std::map<Slot, BlockPtr>> blocks = BlocksToKeep(source);
-  if (!blocks.ok()) {
-    return blocks.status();
-  }
+  CAIRN_RETURN_IF_ERROR(blocks.status());
   if (blocks->at(source.slot)->hash != position->hash) {
     return NoCheckpoint(Code::kIntegrity, source, "the state is that of another block");
   }
@@ -358,9 +347,7 @@ Result<Revision> ReadRevision(const FileReader& file) {
 Result<BlockPtr> ReadBlock(const FileReader& file, Slot slot) {
   const std::string key = BlockRowKey(slot);
   const Result<std::vector<BlockPtr>> blocks = BlocksBetween(file, key, key + '\0');
-  if (!blocks.ok()) {
-    return blocks.status();
-  }
+  CAIRN_RETURN_IF_ERROR(blocks.status());
   if (blocks->empty()) {
     return Status::NotFound("the checkpoint at slot " + std::to_string(file.index()->slot()) +
                             " does not keep block " + std::to_string(slot));
@@ -394,9 +381,7 @@ Result<chain::KeptTiles> ReadKeptTiles(const FileReader& file) {
 
 Status ScanTiles(const FileReader& file, const std::function<bool(const Tile& tile)>& visit) {
   const Result<chain::KeptTiles> kept = ReadKeptTiles(file);
-  if (!kept.ok()) {
-    return kept.status();
-  }
+  CAIRN_RETURN_IF_ERROR(kept.status());
   const Slot slot = file.index()->slot();
   Tile next;
   bool stopped = false;
@@ -432,9 +417,7 @@ chain::ReadLevel LevelsOf(FileReader file) {
 
 Result<chain::HistoryTree> CheckHistory(const FileReader& file) {
   const Result<std::vector<BlockPtr>> blocks = ReadBlocks(file);
-  if (!blocks.ok()) {
-    return blocks.status();
-  }
+  CAIRN_RETURN_IF_ERROR(blocks.status());
   const chain::ReadLevel levels = LevelsOf(file);
   auto block = blocks->begin();
   Tile above;  // no tile of level 0 is above another one
@@ -456,9 +439,7 @@ Result<chain::HistoryTree> CheckHistory(const FileReader& file) {
     }
     return fits;
   });
-  if (!read.ok()) {
-    return read;
-  }
+  CAIRN_RETURN_IF_ERROR(read);
   std::optional<chain::HistoryTree> tree =
       fits ? chain::HistoryTree::Resume(file.index()->slot() + 1, levels) : std::nullopt;
   return tree ? Result<chain::HistoryTree>(std::move(*tree)) : WrongRow(file, "the history");

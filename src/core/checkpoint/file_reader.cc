@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/common/coding.h"
+#include "base/common/return_if_error.h"
 #include "core/checkpoint/index_parser.h"
 
 namespace cairn::checkpoint {
@@ -36,17 +37,13 @@ Result<IndexPtr> ReadIndex(std::uint64_t size, const ReadAt& read) {
     return Status::Integrity("a checkpoint is cut off");
   }
   const Result<std::string> start = ReadWhole(read, 0, kFileStart.size());
-  if (!start.ok()) {
-    return start.status();
-  }
+  CAIRN_RETURN_IF_ERROR(start.status());
   if (start.value() != kFileStart) {
     return Status::Integrity("the file does not begin as a checkpoint does");
   }
   const std::uint64_t behind = size - kFileEndBytes;
   const Result<std::string> end = ReadWhole(read, behind, kFileEndBytes);
-  if (!end.ok()) {
-    return end.status();
-  }
+  CAIRN_RETURN_IF_ERROR(end.status());
   Status misplaced = Status::Integrity("the end of a checkpoint does not lead to its index");
   const std::uint64_t offset = Reader(end.value()).U64();
   if (offset > behind - kIndexStartBytes) {
@@ -58,9 +55,7 @@ Result<IndexPtr> ReadIndex(std::uint64_t size, const ReadAt& read) {
                 ? ReadWhole(read, offset, static_cast<std::size_t>(behind - offset))
                 : misplaced;
   }
-  if (!bytes.ok()) {
-    return bytes.status();
-  }
+  CAIRN_RETURN_IF_ERROR(bytes.status());
   Result<IndexPtr> index = ParseIndex(bytes.value());
   if (index.ok() && index.value()->offset() != offset) {
     return Status::Integrity("the lengths of the parts of a checkpoint do not add up");
@@ -77,17 +72,13 @@ Result<FileReader> FileReader::Of(std::string file) {
     return bytes->substr(std::min<std::uint64_t>(offset, bytes->size()), length);
   };
   Result<IndexPtr> index = ReadIndex(bytes->size(), read);
-  if (!index.ok()) {
-    return index.status();
-  }
+  CAIRN_RETURN_IF_ERROR(index.status());
   return FileReader(std::move(index).value(), std::move(read));
 }
 
 Result<std::vector<Row>> FileReader::Load(std::size_t part, std::string* bytes) const {
   Result<std::string> read = read_(index_->OffsetOf(part), index_->LengthOf(part));
-  if (!read.ok()) {
-    return read.status();
-  }
+  CAIRN_RETURN_IF_ERROR(read.status());
   *bytes = std::move(read).value();
   Result<std::vector<Row>> rows = index_->Open(part, *bytes);
   if (!rows.ok() && on_damage_) {
@@ -112,9 +103,7 @@ Status FileReader::Scan(std::string_view from, std::string_view to, const Visit&
   for (std::size_t part = index_->PartOf(from);
        part < index_->parts() && wanted(index_->FirstKey(part)); ++part) {
     const Result<std::vector<Row>> rows = Load(part, &bytes);
-    if (!rows.ok()) {
-      return rows.status();
-    }
+    CAIRN_RETURN_IF_ERROR(rows.status());
     for (const Row& row : rows.value()) {
       if (row.key >= from && (!wanted(row.key) || !visit(row))) {
         return Status::Ok();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/common/check.h"
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 
 namespace cairn::engine {
@@ -71,9 +72,7 @@ void IndexKeeper::DeleteIfOutdated() {
 Status IndexKeeper::OpenStored() {
   Storage* const storage = env_->storage;
   const Result<kv::Table*> table = storage->OpenIndex();
-  if (!table.ok()) {
-    return table.status();
-  }
+  CAIRN_RETURN_IF_ERROR(table.status());
   if (!kv::VersionIndex::IsKnown(*table.value())) {
     return Status::Integrity("the index of versions has an unknown format");
   }
@@ -186,9 +185,7 @@ bool IndexKeeper::CatchUp(const TimeIsUp& time_is_up) {
 
 Status IndexKeeper::Extend() {
   const Result<BlockPtr> block = env_->storage->ReadBlock(std::max(index_.slot() + 1, base_slot()));
-  if (!block.ok()) {
-    return block.status();
-  }
+  CAIRN_RETURN_IF_ERROR(block.status());
   if (index_.slot() < base_slot()) {
     return index_.Seed(history_.base(), block.value()->hash, env_->sizes.swept_rows);
   }

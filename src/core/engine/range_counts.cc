@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 
 namespace cairn::engine {
 namespace {
@@ -63,9 +64,7 @@ Result<api::RangePart> RangeCounts::ReadAfter(Span known, const api::RangeCall& 
                             .revision = known.revision,
                             .goes_on = call.goes_on};
   Result<api::RangePart> result = read(page);
-  if (!result.ok()) {
-    return result;
-  }
+  CAIRN_RETURN_IF_ERROR(result.status());
   api::RangePart part = std::move(result).value();
   part.next = StartOfNextPart(page, part);
   const bool only_count_remains = call.count_only || part.entries.size() == call.limit;
@@ -83,9 +82,7 @@ Result<api::RangePart> RangeCounts::ReadAfter(Span known, const api::RangeCall& 
                                              .revision = known.revision,
                                              .goes_on = call.goes_on,
                                              .counts_rest = true});
-    if (!gap.ok()) {
-      return gap.status();
-    }
+    CAIRN_RETURN_IF_ERROR(gap.status());
     known.from = gap.value().next.empty() ? call.from : gap.value().next;
     known.count -= gap.value().count;
     Insert(known);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/common/check.h"
+#include "base/common/return_if_error.h"
 
 namespace cairn::kv {
 namespace {
@@ -33,9 +34,7 @@ Result<api::RangePart> History::Read(const api::RangeCall& call, const PartLimit
   limits_ = limits;
   Forget();
   read_blocks_ = read_bytes_ = 0;
-  if (Status readable = CheckReadable(*machine_, base(), call); !readable.ok()) {
-    return readable;
-  }
+  CAIRN_RETURN_IF_ERROR(CheckReadable(*machine_, base(), call));
   if (call.view != api::View::kChanges && index_->slot() < machine_->applied()) {
     return IndexLags();
   }
@@ -86,9 +85,7 @@ Result<History::Told*> History::Tell(Slot slot) {
     return &known->second;
   }
   const Result<BlockPtr> block = slot > base().slot ? read_(slot) : Pruned(base());
-  if (!block.ok()) {
-    return block.status();
-  }
+  CAIRN_RETURN_IF_ERROR(block.status());
   const std::string effects = machine_->EffectsOf(slot);
   Told told{block.value(), Changes(*block.value(), effects), {}};
   told.ages.resize(told.changes.all().size());
@@ -129,9 +126,7 @@ Result<Entry> History::EntryOf(std::string_view key, const Version& version) {
     }
   }
   const Result<Told*> told = Tell(version.slot);
-  if (!told.ok()) {
-    return told.status();
-  }
+  CAIRN_RETURN_IF_ERROR(told.status());
   entry.time = told.value()->block->header.time;
   const Changes& changes = told.value()->changes;
   const std::vector<Change>& all = changes.all();
@@ -195,9 +190,7 @@ Result<api::RangePart> History::ReadAt(const api::RangeCall& call) {
     return true;
   };
   part.next = index_->VisitAt(call.from, call.to, call.revision, limits_.versions, add);
-  if (!status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(status);
   if (const std::size_t fitting =
           machine_->store().FillValues(unchanged, limits_.bytes, &part.entries);
       fitting < part.entries.size()) {
@@ -240,9 +233,7 @@ Result<api::RangePart> History::ReadVersions(const api::RangeCall& call) {
       break;
     }
     Result<Entry> entry = EntryOf(call.from, version);
-    if (!entry.ok()) {
-      return entry.status();
-    }
+    CAIRN_RETURN_IF_ERROR(entry.status());
     bytes += SizeOf(entry.value());
     ++part.count;
     part.entries.push_back(Shown(call, std::move(entry).value()));
@@ -284,18 +275,14 @@ Result<api::RangePart> History::ReadChanges(const api::RangeCall& call, const Ke
     return part;
   }
   const Result<std::vector<Found>> found = FindChanges(call, filter, &part);
-  if (!found.ok()) {
-    return found.status();
-  }
+  CAIRN_RETURN_IF_ERROR(found.status());
   std::vector<Place> places;
   for (const Found& one : found.value()) {
     if (one.in_piece == nullptr) {
       places.emplace_back(one.slot, one.at);
     }
   }
-  if (Status aged = FindAges(places); !aged.ok()) {
-    return aged;
-  }
+  CAIRN_RETURN_IF_ERROR(FindAges(places));
   for (const Found& one : found.value()) {
     const Told& told = told_.at(one.slot);
     const Change& change = one.change;
@@ -305,9 +292,7 @@ Result<api::RangePart> History::ReadChanges(const api::RangeCall& call, const Ke
                age.created, age.version, change.lease, told.block->header.time, change.author}));
   }
   if (call.with_previous && !part.entries.empty()) {
-    if (Status added = AddPrevious(call, found.value(), &part); !added.ok()) {
-      return added;
-    }
+    CAIRN_RETURN_IF_ERROR(AddPrevious(call, found.value(), &part));
   }
   part.count = part.entries.size();
   return part;
@@ -322,9 +307,7 @@ Status History::AddPrevious(const api::RangeCall& call, const std::vector<Found>
                          [this](const Found& one) { return UndoOf(one.change); });
   const bool is_logged = std::ranges::count(undos, nullptr) == 0;
   const Result<Slot> searched = is_logged ? Slot{0} : SearchReplaced(found, &replaced);
-  if (!searched.ok()) {
-    return searched.status();
-  }
+  CAIRN_RETURN_IF_ERROR(searched.status());
   std::size_t bytes = 0;
   std::size_t n = 0;
   for (; n < found.size() && bytes < limits_.bytes; ++n) {
@@ -386,9 +369,7 @@ Result<Slot> History::SearchReplaced(const std::vector<Found>& found,
   Slot slot = found.back().slot;
   for (; n > 0 || needs_search(slot); --slot) {
     const Result<Told*> told = Tell(slot);
-    if (!told.ok()) {
-      return told.status();
-    }
+    CAIRN_RETURN_IF_ERROR(told.status());
     const std::vector<Change>& changes = told.value()->changes.all();
     const std::span<const Age> deleted = machine_->deletions().Find(slot);
     std::size_t deletes = 0;  // from this change to the end of the block
@@ -441,9 +422,7 @@ Result<Entry> History::PreviousOf(const Found& change, Replaced replaced, Slot s
   }
   const Slot slot = replaced.place ? replaced.place->first : SlotAfter(replaced.age.created - 1);
   const Result<Told*> told = Tell(slot);
-  if (!told.ok()) {
-    return told.status();
-  }
+  CAIRN_RETURN_IF_ERROR(told.status());
   const std::vector<Change>& all = told.value()->changes.all();
   if (!replaced.place) {  // The put that created the key.
     ++read_blocks_;       // for the search of its slot
@@ -455,9 +434,7 @@ Result<Entry> History::PreviousOf(const Found& change, Replaced replaced, Slot s
   }
   const std::size_t i = replaced.place->second;
   if (replaced.age.created == 0) {
-    if (Status found = FindAges({*replaced.place}); !found.ok()) {
-      return found;
-    }
+    CAIRN_RETURN_IF_ERROR(FindAges({*replaced.place}));
     replaced.age = told.value()->ages[i];
   }
   return EntryOf(key, {all[i].revision, slot, static_cast<std::uint32_t>(i), replaced.age.created,
@@ -475,9 +452,7 @@ Result<std::vector<History::Found>> History::FindChanges(const api::RangeCall& c
   ChangeFinder finder(&call, &filter, limits_.bytes, read_piece, part);
   for (Slot slot = SlotAfter(call.revision); slot <= machine_->applied() && has_room(); ++slot) {
     const Result<Told*> told = Tell(slot);
-    if (!told.ok()) {
-      return told.status();
-    }
+    CAIRN_RETURN_IF_ERROR(told.status());
     const bool is_cheap = slot <= index_->slot() && !call.with_previous;
     const std::size_t most =
         std::min(limits_.entries, is_cheap ? limits_.entries : limits_.counted_back);
@@ -547,9 +522,7 @@ Status History::CountBack(std::unordered_map<std::string_view, Age> keys, Slot f
   for (Slot slot = machine_->applied(); slot >= first; --slot) {
     const Result<Told*> told =
         read_bytes_ < limits_.block_bytes || told_.contains(slot) ? Tell(slot) : IndexLags();
-    if (!told.ok()) {
-      return told.status();
-    }
+    CAIRN_RETURN_IF_ERROR(told.status());
     const std::vector<Change>& changes = told.value()->changes.all();
     const std::span<const Age> deleted = machine_->deletions().Find(slot);
     std::size_t deletes = 0;  // from this change to the end of the block

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "api/transaction_format.h"
+#include "base/common/return_if_error.h"
 #include "core/kv/change_finder.h"
 
 namespace cairn::kv {
@@ -205,9 +206,7 @@ Result<api::RangePart> ReadKeys(
     one.from = key;
     one.to.assign(key).push_back('\0');
     Result<api::RangePart> found = read(one);
-    if (!found.ok()) {
-      return found;
-    }
+    CAIRN_RETURN_IF_ERROR(found.status());
     api::RangePart single = std::move(found).value();
     for (api::Entry& entry : single.entries) {
       bytes += entry.key.size() + entry.value.size();

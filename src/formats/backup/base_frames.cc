@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/common/coding.h"
+#include "base/common/return_if_error.h"
 #include "formats/backup/contents.h"
 
 namespace cairn::backup {
@@ -10,9 +11,7 @@ namespace {
 
 Result<std::string_view> NextFrameOfBase(FrameReader* frames) {
   const Result<std::optional<Frame>> next = frames->Next();
-  if (!next.ok()) {
-    return next.status();
-  }
+  CAIRN_RETURN_IF_ERROR(next.status());
   return next.value() && next.value()->kind == FrameKind::kBase
              ? Result<std::string_view>(next.value()->content)
              : frames->Located(Status::Integrity("a piece of the checkpoint is missing"));
@@ -25,9 +24,7 @@ Result<checkpoint::FileReader> StoreInMemory(const checkpoint::IndexPtr& index,
   std::string file(checkpoint::kFileStart);
   for (std::size_t number = 0; number < index->parts(); ++number) {
     const Result<std::string> bytes = part(number);
-    if (!bytes.ok()) {
-      return bytes.status();
-    }
+    CAIRN_RETURN_IF_ERROR(bytes.status());
     file += bytes.value();
   }
   return checkpoint::FileReader::Of(std::move(file) + index->bytes() + index->FileEnd());
@@ -42,9 +39,7 @@ Result<checkpoint::IndexPtr> ReadIndexFrames(std::string_view first, FrameReader
   std::string bytes;
   while (bytes.size() < name.index_bytes) {
     const Result<std::string_view> piece = NextFrameOfBase(frames);
-    if (!piece.ok()) {
-      return piece.status();
-    }
+    CAIRN_RETURN_IF_ERROR(piece.status());
     bytes += piece.value();
   }
   const Result<checkpoint::IndexPtr> index = ReadIndexOfBase(bytes, name);
@@ -54,9 +49,7 @@ Result<checkpoint::IndexPtr> ReadIndexFrames(std::string_view first, FrameReader
 Result<std::string> ReadPartFrame(const checkpoint::Index& index, std::size_t number,
                                   FrameReader* frames) {
   const Result<std::string_view> part = NextFrameOfBase(frames);
-  if (!part.ok()) {
-    return part.status();
-  }
+  CAIRN_RETURN_IF_ERROR(part.status());
   const Status fits = index.Check(number, part.value());
   return fits.ok() ? Result<std::string>(std::string(part.value())) : frames->Located(fits);
 }

@@ -5,6 +5,7 @@
 
 #include "base/common/coding.h"
 #include "base/common/retention.h"
+#include "base/common/return_if_error.h"
 #include "base/common/version.h"
 #include "core/chain/block_format.h"
 #include "core/chain/record.h"
@@ -52,9 +53,7 @@ Result<BlockPtr> ReadBlock(std::string_view encoded, std::shared_ptr<Block> spar
 Result<checkpoint::IndexPtr> ReadIndexOfBase(std::string_view bytes, const BaseName& name) {
   const Result<checkpoint::IndexPtr> index = checkpoint::ParseIndex(bytes);
   const Status named = index.ok() ? index.value()->Expect(name.slot, name.digest) : index.status();
-  if (!named.ok()) {
-    return named;
-  }
+  CAIRN_RETURN_IF_ERROR(named);
   const ClusterVersion version = index.value()->version();
   return version <= kNewestVersion ? index : NewerVersionOfChain(version);
 }

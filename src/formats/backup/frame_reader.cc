@@ -5,6 +5,7 @@
 
 #include "base/common/coding.h"
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "core/chain/block_format.h"
 #include "core/chain/proof.h"
@@ -48,9 +49,7 @@ Result<std::string_view> FrameReader::Peek(std::size_t count) {
   }
   while (end_ - begin_ < count && !ended_) {
     const Result<std::size_t> read = source_.read(std::span(buffer_).subspan(end_));
-    if (!read.ok()) {
-      return read.status();
-    }
+    CAIRN_RETURN_IF_ERROR(read.status());
     end_ += read.value();
     ended_ = read.value() == 0;
   }
@@ -69,9 +68,7 @@ Status FrameReader::ForeignBytes() {
                              std::to_string(offset_) + "`; otherwise use another copy");
   }
   const Result<std::string_view> front = Peek(kMostLeadingBytes);
-  if (!front.ok()) {
-    return front.status();
-  }
+  CAIRN_RETURN_IF_ERROR(front.status());
   const std::size_t magic = front->find(std::string(kMagic) + static_cast<char>(kFileVersion));
   return Status::Integrity(
       name() + " does not begin like a backup of cairn; " +
@@ -83,9 +80,7 @@ Status FrameReader::ForeignBytes() {
 
 Result<bool> FrameReader::BeginFile() {
   const Result<std::string_view> front = Peek(kMagic.size() + 1);
-  if (!front.ok()) {
-    return front.status();
-  }
+  CAIRN_RETURN_IF_ERROR(front.status());
   if (front->empty()) {
     return offset_ > 0
                ? Result<bool>(false)
@@ -167,9 +162,7 @@ Result<std::optional<Frame>> FrameReader::Next() {
     }
   }
   const Result<Frame> frame = ReadFrame();
-  if (!frame.ok()) {
-    return frame.status();
-  }
+  CAIRN_RETURN_IF_ERROR(frame.status());
   if (const Status placed = CheckPlace(frame.value()); !placed.ok()) {
     return Located(placed);
   }
@@ -182,9 +175,7 @@ Result<std::optional<Frame>> FrameReader::Next() {
 Result<Start> ReadFileStart(Source source) {
   FrameReader frames(std::move(source));
   const Result<std::optional<Frame>> first = frames.Next();
-  if (!first.ok()) {
-    return first.status();
-  }
+  CAIRN_RETURN_IF_ERROR(first.status());
   const Result<Start> start = DecodeStart(first.value()->content, first.value()->kind);
   return start.ok() ? start : frames.Located(start.status());
 }

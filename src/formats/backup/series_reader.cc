@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/common/signers.h"
 #include "base/text/text.h"
 #include "core/chain/block_format.h"
@@ -152,9 +153,7 @@ class SeriesReader::Impl {
       return Damaged("the frames are out of order");
     }
     const Result<checkpoint::IndexPtr> read = ReadIndexFrames(content, &*frames_);
-    if (!read.ok()) {
-      return read.status();
-    }
+    CAIRN_RETURN_IF_ERROR(read.status());
     const checkpoint::IndexPtr& index = read.value();
     if (index->slot() >= start_.last) {
       return Damaged("no block follows the checkpoint");
@@ -308,9 +307,7 @@ class SeriesReader::Impl {
   }
 
   Status TakeProof(std::string_view content) {
-    if (Status complete = CheckComplete(); !complete.ok()) {
-      return complete;
-    }
+    CAIRN_RETURN_IF_ERROR(CheckComplete());
     const Result<chain::Proof> proof = chain::ParseProof(content);
     if (!proof.ok()) {
       return frames_->Located(proof.status());

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/common/coding.h"
+#include "base/common/return_if_error.h"
 
 namespace cairn::bolt {
 namespace {
@@ -27,9 +28,7 @@ Result<MessageFields> ReadFields(FileReader* file, Extent message) {
   for (std::size_t count = 0; rest.bytes > 0; ++count) {
     const Result<std::string_view> head =
         file->View({rest.offset, std::min<std::uint64_t>(rest.bytes, 2 * kMaxVarintBytes)});
-    if (!head.ok()) {
-      return head.status();
-    }
+    CAIRN_RETURN_IF_ERROR(head.status());
     Reader r(head.value());
     const std::uint64_t tag = r.Varint();
     const std::uint64_t number = r.Varint();
@@ -97,9 +96,7 @@ std::string EncodeKeyRecord(const api::Entry& entry) {
 
 Result<KeyRecord> ReadKeyRecord(FileReader* file, Extent message) {
   const Result<MessageFields> fields = ReadFields(file, message);
-  if (!fields.ok()) {
-    return fields.status();
-  }
+  CAIRN_RETURN_IF_ERROR(fields.status());
   return KeyRecord{.key = fields->bytes[1],
                    .value = fields->bytes[5],
                    .created = fields->numbers[2],
@@ -117,9 +114,7 @@ std::string EncodeLeaseRecord(const LeaseRecord& lease) {
 
 Result<LeaseRecord> ReadLeaseRecord(FileReader* file, Extent message) {
   const Result<MessageFields> fields = ReadFields(file, message);
-  if (!fields.ok()) {
-    return fields.status();
-  }
+  CAIRN_RETURN_IF_ERROR(fields.status());
   return LeaseRecord{fields->numbers[1], static_cast<std::int64_t>(fields->numbers[2])};
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/common/coding.h"
+#include "base/common/return_if_error.h"
 
 namespace cairn::bolt {
 namespace {
@@ -61,9 +62,7 @@ Result<std::string_view> FileReader::View(Extent extent) {
 Status FileReader::Open() {
   const Result<std::string_view> start =
       View({0, std::min<std::uint64_t>(input_.bytes, kMostPageBytes + kMetaBytes)});
-  if (!start.ok()) {
-    return start.status();
-  }
+  CAIRN_RETURN_IF_ERROR(start.status());
   const std::optional<Meta> first = DecodeMeta(start.value());
   std::optional<Meta> second;
   // Without the first one, the size of a page is not known.
@@ -99,9 +98,7 @@ Status FileReader::Walk(const Element& bucket, const Visit& visit) {
     return DamagedAt(value, "has something else in the place of a bucket");
   }
   const Result<std::string_view> head = View({value.offset, kBucketHeadBytes});
-  if (!head.ok()) {
-    return head.status();
-  }
+  CAIRN_RETURN_IF_ERROR(head.status());
   const std::uint64_t root = Reader(head.value()).U64();
   Tree tree{visit};
   return root != 0
@@ -116,9 +113,7 @@ Status FileReader::WalkPage(std::uint64_t id, Tree* tree) {
   }
   Extent node{id * meta_.page_bytes, kPageHeadBytes};
   const Result<std::string_view> head = View(node);
-  if (!head.ok()) {
-    return head.status();
-  }
+  CAIRN_RETURN_IF_ERROR(head.status());
   Reader r(head.value());
   const std::uint64_t own_id = r.U64();
   r.U32();
@@ -145,9 +140,7 @@ Status FileReader::WalkNode(Extent node, Tree* tree) {
   Result<std::string_view> bytes = node.bytes < kPageHeadBytes
                                        ? DamagedAt(node, "has a bucket that is too short")
                                        : View({node.offset, kPageHeadBytes});
-  if (!bytes.ok()) {
-    return bytes.status();
-  }
+  CAIRN_RETURN_IF_ERROR(bytes.status());
   Reader head(bytes.value());
   head.U64();
   const auto kind = static_cast<PageKind>(head.U16());
@@ -158,9 +151,7 @@ Status FileReader::WalkNode(Extent node, Tree* tree) {
   bytes = count * kElementBytes > node.bytes - kPageHeadBytes
               ? DamagedAt(node, "counts more elements than it has room for")
               : View({node.offset + kPageHeadBytes, count * kElementBytes});
-  if (!bytes.ok()) {
-    return bytes.status();
-  }
+  CAIRN_RETURN_IF_ERROR(bytes.status());
   const std::string elements(bytes.value());
   if (kind == PageKind::kLeaf) {
     return WalkLeaf(node, elements, tree);
@@ -192,16 +183,12 @@ Status FileReader::WalkLeaf(Extent node, std::string_view elements, Tree* tree) 
     }
     used = end;
     const Result<std::string_view> key = View({node.offset + at, key_bytes});
-    if (!key.ok()) {
-      return key.status();
-    }
+    CAIRN_RETURN_IF_ERROR(key.status());
     if (key.value() <= tree->last_key) {
       return DamagedAt(node, "has keys that are out of order");
     }
     element.key = tree->last_key = key.value();
-    if (Status status = tree->visit(element); !status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(tree->visit(element));
   }
   return Status::Ok();
 }

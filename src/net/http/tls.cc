@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/common/check.h"
+#include "base/common/return_if_error.h"
 #include "base/keys/authority.h"
 #include "base/keys/credential.h"
 #include "base/keys/pem.h"
@@ -186,9 +187,7 @@ bool IsSelfSigned(const std::shared_ptr<X509>& certificate) {
 Status UseChain(TlsContext* context) {
   const std::string& path = context->files.certificate;
   Result<X509List> shown = ReadCertificates(path, &context->skipped);
-  if (!shown.ok()) {
-    return shown.status();
-  }
+  CAIRN_RETURN_IF_ERROR(shown.status());
   context->shown = std::move(shown).value();
   for (const auto& each : context->shown) {
     if (each == context->shown.front()
@@ -231,9 +230,7 @@ Expiry FirstToExpire(const X509List& bundle, const std::string& path) {
 Status AskForCertificates(TlsContext* context) {
   const std::string& path = context->files.client_ca;
   Result<X509List> bundle = ReadCertificates(path, &context->skipped);
-  if (!bundle.ok()) {
-    return bundle.status();
-  }
+  CAIRN_RETURN_IF_ERROR(bundle.status());
   context->bundle = std::move(bundle).value();
   context->facts.authority = FirstToExpire(context->bundle, path);
   // A store of its own, or OpenSSL would complete the server's chain from it.
@@ -333,9 +330,7 @@ Status UseKeyIn(const std::string& path, const TlsContext& context) {
 Status UsePrivateKey(const TlsContext& context) {
   const keys::TlsFiles& files = context.files;
   const Result<std::string> path = keys::OrCredential(files.key, keys::kHttpCredential);
-  if (!path.ok()) {
-    return path.status();
-  }
+  CAIRN_RETURN_IF_ERROR(path.status());
   const Status status = UseKeyIn(path.value(), context);
   return status.ok() || path.value() == files.key
              ? status
@@ -434,9 +429,7 @@ Result<TlsIdentity> LoadTlsIdentity(const keys::TlsFiles& files) {
   status = status.ok() ? UsePrivateKey(context) : status;
   status = status.ok() && !files.client_ca.empty() ? AskForCertificates(&context) : status;
   ::ERR_clear_error();
-  if (!status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(status);
   if (!ShakesHands(identity.get())) {
     return Unusable(files.certificate, "a handshake with it fails: " + LastReason());
   }

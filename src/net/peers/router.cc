@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "net/peers/multipart.h"
 #include "net/wire/admission.h"
 #include "net/wire/curve.h"
@@ -33,9 +34,7 @@ Result<std::unique_ptr<Router>> Router::Open(SocketSet* sockets, const std::stri
                                              std::function<void(const std::string&)> dropped,
                                              ZapHandler::Denied denied) {
   const Result<int> listening = ListenAt(host, port, "peer_port");
-  if (!listening.ok()) {
-    return listening.status();
-  }
+  CAIRN_RETURN_IF_ERROR(listening.status());
   try {
     return std::unique_ptr<Router>(
         new Router(sockets, listening.value(), port, std::move(dropped), std::move(denied)));

@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <memory>
 
+#include "base/common/return_if_error.h"
 #include "net/wire/endpoint.h"
 
 namespace cairn::net {
@@ -77,9 +78,7 @@ int Listening(const std::string& address, std::uint16_t port) {
 
 Result<int> ListenAt(const std::string& host, std::uint16_t port, const std::string& setting) {
   const Result<std::string> address = ResolveAddress(host);
-  if (!address.ok()) {
-    return address.status();
-  }
+  CAIRN_RETURN_IF_ERROR(address.status());
   const int fd = Listening(address.value(), port);
   if (fd < 0) {
     return Status::Other(BindFailure(Endpoint(address.value(), port), errno, setting));

@@ -10,6 +10,7 @@
 #include <cstring>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "net/wire/local_user.h"
 #include "net/wire/tcp.h"
 
@@ -65,9 +66,7 @@ void Listener::Progress::Moved(std::size_t count, Time now) {
 Result<std::unique_ptr<Listener>> Listener::Open(const Bounds& bounds, const std::string& host,
                                                  std::uint16_t port, const std::string& setting) {
   const Result<int> listening = ListenAt(host, port, setting);
-  if (!listening.ok()) {
-    return listening.status();
-  }
+  CAIRN_RETURN_IF_ERROR(listening.status());
   const int socket = listening.value();
   const int epoll = ::epoll_create1(EPOLL_CLOEXEC);
   if (epoll < 0 || !WatchSocket(epoll, socket, EPOLLIN, 0)) {

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "core/chain/block_format.h"
 #include "formats/backup/file_writer.h"
@@ -42,9 +43,7 @@ Result<backup::Start> StartOfArchive(const storage::Ledger& ledger, Slot last) {
   const Result<BlockPtr> formed = genesis.ok() ? ledger.ReadDecided(1) : genesis;
   const Result<BlockPtr> below = formed.ok() ? ledger.ReadDecided(ledger.base()) : formed;
   const auto cluster = below.ok() ? chain::ReadGenesis(*genesis.value()) : below.status();
-  if (!cluster.ok()) {
-    return cluster.status();
-  }
+  CAIRN_RETURN_IF_ERROR(cluster.status());
   const Slot base = below.value()->slot();
   return backup::Start{.name = cluster->name,
                        .formed = formed.value()->hash,
@@ -95,9 +94,7 @@ Status CopyToArchive(const storage::Ledger& ledger, const backup::Start& start,
   Status status;
   for (Slot slot = start.first; status.ok() && slot <= start.last; ++slot) {
     const Result<BlockPtr> block = ledger.ReadDecided(slot);
-    if (!block.ok()) {
-      return block.status();
-    }
+    CAIRN_RETURN_IF_ERROR(block.status());
     if (block.value()->header.parent != std::exchange(parent, block.value()->hash)) {
       return Status::Integrity("the block of slot " + std::to_string(slot) +
                                " does not link to the one before it.");
@@ -128,9 +125,7 @@ Status WriteArchive(const std::string& folder, const storage::Ledger& ledger, Sl
                     const ArchiveProgress& goes_on) {
   const Result<backup::Start> start = StartOfArchive(ledger, last);
   const Result<BlockPtr> newest = start.ok() ? ledger.ReadDecided(last) : start.status();
-  if (!newest.ok()) {
-    return newest.status();
-  }
+  CAIRN_RETURN_IF_ERROR(newest.status());
   // A folder that is gone is not made again: it may be that of a disk that is not mounted.
   const std::string place = storage::AbsolutePath(folder);
   const std::string path = place + "/" + backup::ArchiveName(start->first, last);
@@ -138,9 +133,7 @@ Status WriteArchive(const std::string& folder, const storage::Ledger& ledger, Sl
   // The draft comes first: its lock keeps another node from making the file after the look for it.
   const auto draft = storage::DraftFile::Begin(path);
   const Result<bool> exists = draft.ok() ? storage::Exists(path) : draft.status();
-  if (!exists.ok()) {
-    return exists.status();
-  }
+  CAIRN_RETURN_IF_ERROR(exists.status());
   if (exists.value()) {
     const Status same = CheckArchiveFile(path, start.value(), newest.value()->hash, goes_on);
     return same.ok() ? storage::SyncDirectory(place) : same;

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "node/checkpoints/archive.h"
 #include "storage/directory/base.h"
@@ -24,9 +25,7 @@ constexpr Micros kWaitIsToldAfter = 10 * kSecond;
 Status CheckBeforeMove(const storage::CheckpointFile& file, bool reads_it,
                        const storage::CheckpointProgress& goes_on) {
   const Result<bool> exists = storage::Exists(file.path());
-  if (!exists.ok()) {
-    return exists.status();
-  }
+  CAIRN_RETURN_IF_ERROR(exists.status());
   if (!exists.value()) {
     return Status::Integrity(file.path() + " is missing.");
   }

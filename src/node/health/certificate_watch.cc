@@ -9,6 +9,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 
 namespace cairn::node {
@@ -74,9 +75,7 @@ TlsIdentity CertificateWatch::identity() const {
 Status CertificateWatch::Reload(const keys::TlsFiles& files) {
   std::string stamp = StampOfTlsFiles(files);
   const Result<TlsIdentity> loaded = LoadSuccessor(files, identity(), {.host = host_});
-  if (!loaded.ok()) {
-    return loaded.status();
-  }
+  CAIRN_RETURN_IF_ERROR(loaded.status());
   files_ = files;
   poll_is_stale_ = true;
   Apply({std::move(stamp), loaded.value()});

@@ -6,6 +6,7 @@
 #include "api/operation.h"
 #include "api/permission.h"
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 #include "core/kv/changes.h"
 
 namespace cairn::node {
@@ -358,9 +359,7 @@ Result<chain::Proof> Proofs::Prove(const api::ReceiptCall& call, Waiting& waitin
     return archive.ok() ? Status::Unavailable(block.status().message()) : archive.status();
   }
   const Result<std::uint32_t> place = PlaceIn(*block.value(), call, *durable_->machine);
-  if (!place.ok()) {
-    return place.status();
-  }
+  CAIRN_RETURN_IF_ERROR(place.status());
   const std::vector<Request>& requests = block.value()->requests;
   if (caller != nullptr && place.value() < requests.size() &&
       !api::MaySee(*caller, requests[place.value()]) &&

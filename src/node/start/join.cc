@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/common/printable.h"
+#include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "base/text/text.h"
 #include "core/chain/block_format.h"
@@ -89,9 +90,7 @@ Result<BlockPtr> AskForBlock(client::Client* client, NodeId node, Slot slot) {
 Result<Founding> FoundingAt(client::Client* client, const client::NodeReport& node) {
   const Result<BlockPtr> genesis = AskForBlock(client, node.node, 0);
   const Result<BlockPtr> first = genesis.ok() ? AskForBlock(client, node.node, 1) : genesis;
-  if (!first.ok()) {
-    return first.status();
-  }
+  CAIRN_RETURN_IF_ERROR(first.status());
   const Result<chain::GenesisParameters> parameters = chain::ReadGenesis(*genesis.value());
   if (!parameters.ok() || first.value()->header.parent != genesis.value()->hash ||
       first.value()->hash != *node.report->formed) {
@@ -166,9 +165,7 @@ Result<Founding> AwaitFounding(const config::Cluster& cluster, NodeId self,
       cluster, self,
       fmt::format("node {} has no chain and is waiting to join its cluster; its log says why",
                   self));
-  if (!door.ok()) {
-    return door.status();
-  }
+  CAIRN_RETURN_IF_ERROR(door.status());
   std::string said;
   Micros said_at = 0;
   for (;;) {

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 #include "storage/files/background_work.h"
 #include "storage/files/files.h"
 #include "storage/ledger/block_files.h"
@@ -118,9 +119,7 @@ std::string Nearest(std::string path) {
 /// The bytes of the files in a directory whose names end with `ending`.
 Result<std::uint64_t> BytesIn(const std::string& directory, std::string_view ending) {
   const Result<std::vector<std::string>> names = storage::ListFiles(directory, ending);
-  if (!names.ok()) {
-    return names.status();
-  }
+  CAIRN_RETURN_IF_ERROR(names.status());
   std::uint64_t sum = 0;
   for (const std::string& name : names.value()) {
     const Result<std::uint64_t> bytes = storage::FileBytes(directory + "/" + name);
@@ -164,9 +163,7 @@ Status CheckFreeSpace(const std::string& directory, std::uint64_t bytes, std::st
     return storage::SystemError("get the free disk space of", path, errno);
   }
   const Result<std::uint64_t> left = BytesIn(path + "/" + storage::kBuilding, "");
-  if (!left.ok()) {
-    return left.status();
-  }
+  CAIRN_RETURN_IF_ERROR(left.status());
   const std::uint64_t need = kRoomOfStart + bytes;
   const std::uint64_t blocks = ::geteuid() == 0 ? disk.f_bfree : disk.f_bavail;
   const std::uint64_t free = blocks * disk.f_frsize + left.value();

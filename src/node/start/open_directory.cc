@@ -27,9 +27,7 @@ Status NoteMembership(node::DurableState* memory) {
     return Status::Ok();
   }
   const Result<std::string> proof = storage::FindProofOfMembership(memory->directory.path());
-  if (!proof.ok()) {
-    return proof.status();
-  }
+  CAIRN_RETURN_IF_ERROR(proof.status());
   return proof->empty() ? Status::Ok() : memory->directory.NoteFormed(Hash{});
 }
 
@@ -72,12 +70,8 @@ Status Join(node::DurableState* memory, const Founding& founding, const StartUpT
     return MadeForOtherNodes(*memory, "To join the cluster whose key the file has");
   }
   // The key comes first: a start that finds block 1 in the identity does not join again.
-  if (Status noted = node::NoteJoinedKey(memory->directory, founding.key); !noted.ok()) {
-    return noted;
-  }
-  if (Status noted = memory->directory.NoteFormed(founding.formed); !noted.ok()) {
-    return noted;
-  }
+  CAIRN_RETURN_IF_ERROR(node::NoteJoinedKey(memory->directory, founding.key));
+  CAIRN_RETURN_IF_ERROR(memory->directory.NoteFormed(founding.formed));
   memory->joins = true;
   const system::LogPeer about{founding.from};
   const system::LogEmphasis dim(system::Emphasis::kDim);
@@ -115,14 +109,10 @@ Result<node::DurableState> OpenDirectory(const std::string& path, const config::
   const Result<Founding> founding =
       joins ? AwaitFoundingAloud(cluster, self, talk)
             : Result<Founding>(Founding{GenesisWithHash(known, cluster)});
-  if (!founding.ok()) {
-    return founding.status();
-  }
+  CAIRN_RETURN_IF_ERROR(founding.status());
   const Block& genesis = *founding->genesis;
   auto directory = storage::DataDirectory::Open(path, genesis.hash, cluster.name, self, talk.say);
-  if (!directory.ok()) {
-    return directory.status();
-  }
+  CAIRN_RETURN_IF_ERROR(directory.status());
   node::DurableState memory{std::move(directory).value(), nullptr, nullptr, nullptr, {}};
   memory.restart = talk.restart;
   memory.genesis = chain::ReadGenesis(genesis).value();
@@ -132,9 +122,7 @@ Result<node::DurableState> OpenDirectory(const std::string& path, const config::
                             cluster.name, ShortHash(genesis.hash), memory.directory.path(),
                             memory.directory.created() ? ", new" : ""));
   }
-  if (Status joined = joins ? Join(&memory, founding.value(), talk) : Status::Ok(); !joined.ok()) {
-    return joined;
-  }
+  CAIRN_RETURN_IF_ERROR(joins ? Join(&memory, founding.value(), talk) : Status::Ok());
   return memory;
 }
 

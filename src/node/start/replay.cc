@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "core/chain/block_format.h"
 #include "storage/ledger/block_stream.h"
 
@@ -31,9 +32,7 @@ Status ReplayFrom(BlockPtr last, const ReplayOf& of, replica::Recovered* recover
   std::vector<BlockPtr> used;
   while (last->slot() < head.tip) {
     auto blocks = stream.Next(std::move(used));
-    if (!blocks.ok()) {
-      return blocks.status();
-    }
+    CAIRN_RETURN_IF_ERROR(blocks.status());
     for (const BlockPtr& block : blocks.value()) {
       if (const Status link = chain::VerifyLink(*last, *block); !link.ok()) {
         return Broken(of, block->slot(), link.message());
@@ -60,9 +59,7 @@ Status Replay(const ReplayOf& of, replica::Recovered* recovered,
   head = of.ledger->head();
   head.decided = std::max(head.decided, of.machine->applied());
   auto applied = ReadApplied(of);
-  if (!applied.ok()) {
-    return applied.status();
-  }
+  CAIRN_RETURN_IF_ERROR(applied.status());
   if (head.decided == applied.value()->slot()) {
     recovered->blocks.push_back(applied.value());
     return ReplayFrom(std::move(applied).value(), of, recovered, progress);

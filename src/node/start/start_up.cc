@@ -55,9 +55,7 @@ Result<bool> BelongsTo(const kv::StateMachine& machine, const storage::Ledger& l
     return false;
   }
   const auto block = ledger.Read(machine.applied());
-  if (!block.ok()) {
-    return block.status();
-  }
+  CAIRN_RETURN_IF_ERROR(block.status());
   return block.value()->hash == machine.applied_hash();
 }
 

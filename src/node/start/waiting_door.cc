@@ -3,6 +3,7 @@
 #include <array>
 #include <utility>
 
+#include "base/common/return_if_error.h"
 #include "node/door/native/client_door.h"
 #include "node/settings.h"
 
@@ -21,9 +22,7 @@ Result<std::unique_ptr<WaitingDoor>> WaitingDoor::Open(const config::Cluster& cl
   identity.cluster = chain::MakeGenesis(config::ParametersOf(cluster))->hash;
   identity.node = self;
   auto opened = door::ClientDoor::Open(node::DoorOptions(cluster, identity));
-  if (!opened.ok()) {
-    return opened.status();
-  }
+  CAIRN_RETURN_IF_ERROR(opened.status());
   opened.value()->SetCallers(node::CallersOf(cluster), cluster.plain_links);
   return std::unique_ptr<WaitingDoor>(new WaitingDoor(std::move(opened).value(), std::move(why)));
 }

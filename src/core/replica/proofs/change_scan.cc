@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/common/coding.h"
+#include "base/common/return_if_error.h"
 
 namespace cairn::replica {
 namespace {
@@ -55,9 +56,7 @@ Status ChangeScan::CheckSpan(const kv::StateMachine& machine, const kv::Base& ba
 Status ChangeScan::Step(const kv::StateMachine& machine, const kv::Base& base,
                         const ReadBlock& read, const Visit& visit) {
   // The node may prune between two steps.
-  if (Status status = CheckSpan(machine, base); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(CheckSpan(machine, base));
   if (changes_ == nullptr) {
     return OpenBlock(machine, base.slot, read);
   }

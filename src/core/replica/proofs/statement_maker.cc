@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/common/coding.h"
+#include "base/common/return_if_error.h"
 #include "core/chain/sha256.h"
 #include "core/kv/changes.h"
 #include "core/kv/range.h"
@@ -122,9 +123,7 @@ Result<StatementMaker::Progress> StatementMaker::Step(const kv::StateMachine& ma
     return Progress::kWaits;
   }
   if (!std::exchange(has_begun_, true)) {
-    if (Status status = CheckHead(machine, sources); !status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(CheckHead(machine, sources));
   }
   if (statement_.is_changes()) {
     return ReadChanges(machine, sources);
@@ -174,9 +173,7 @@ Status StatementMaker::ReadOutcome(const kv::StateMachine& machine,
     return Status::Usage("the request is not under the head");
   }
   const Result<BlockPtr> block = sources.block(question.slot);
-  if (!block.ok()) {
-    return block.status();
-  }
+  CAIRN_RETURN_IF_ERROR(block.status());
   if (question.index >= block.value()->requests.size()) {
     return Status::Usage("the block has no such request");
   }
@@ -225,9 +222,7 @@ Result<StatementMaker::Progress> StatementMaker::ReadEntries(const kv::StateMach
     delay_ = read.status().message();
     return Progress::kWaits;
   }
-  if (!read.ok()) {
-    return read.status();
-  }
+  CAIRN_RETURN_IF_ERROR(read.status());
   return AddPart(std::move(read).value());
 }
 
@@ -277,9 +272,7 @@ Result<StatementMaker::Progress> StatementMaker::ReadChanges(const kv::StateMach
     }
     return true;
   };
-  if (Status status = scan_->Step(machine, sources.base, sources.block, add); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(scan_->Step(machine, sources.base, sources.block, add));
   if (!scan_->is_done()) {
     return Progress::kMore;
   }

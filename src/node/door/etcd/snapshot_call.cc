@@ -8,6 +8,7 @@
 
 #include "api/ops/call.h"
 #include "api/ops/scan.h"
+#include "base/common/return_if_error.h"
 #include "node/door/etcd/members.h"
 #include "node/door/etcd/snapshot_file.h"
 
@@ -168,9 +169,7 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
     OnDisk(
         [](Work* work) {
           Result<SnapshotFile::Piece> piece = work->file.Next();
-          if (!piece.ok()) {
-            return piece.status();
-          }
+          CAIRN_RETURN_IF_ERROR(piece.status());
           work->piece = std::move(piece).value();
           return Status::Ok();
         },

@@ -4,6 +4,7 @@
 
 #include "base/common/coding.h"
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 
 namespace cairn::door::etcd {
 namespace {
@@ -33,9 +34,7 @@ Status SnapshotFile::AddKeys(const std::vector<api::Entry>& entries) {
     open_run_.push_back({entry.revision, scratch_.bytes(), record.size()});
     Status status = scratch_.Append(record);
     status = status.ok() && open_run_.size() == run_keys_ ? EndRun() : status;
-    if (!status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(status);
   }
   return Status::Ok();
 }
@@ -90,9 +89,7 @@ Status SnapshotFile::Advance(std::size_t run) {
         std::min<std::uint64_t>(kPlacesReadAtATime, (extent.bytes - read) / sizeof(Place)));
     const std::span<char> bytes(reinterpret_cast<char*>(ahead.data()),
                                 ahead.size() * sizeof(Place));
-    if (Status status = scratch_.Read(extent.offset + read, bytes); !status.ok()) {
-      return status;
-    }
+    CAIRN_RETURN_IF_ERROR(scratch_.Read(extent.offset + read, bytes));
     read += bytes.size();
     std::ranges::reverse(ahead);
   }
@@ -113,9 +110,7 @@ Status SnapshotFile::WriteKey() {
     return Advance(run);
   }
   record_.resize(place.bytes);
-  if (Status status = scratch_.Read(place.offset, record_); !status.ok()) {
-    return status;
-  }
+  CAIRN_RETURN_IF_ERROR(scratch_.Read(place.offset, record_));
   writer_->Add(key, record_);
   return Advance(run);
 }

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <optional>
 
+#include "base/common/return_if_error.h"
 #include "base/text/nearest.h"
 #include "base/text/text.h"
 
@@ -45,9 +46,7 @@ Result<std::vector<api::Compare>> ConditionsOf(const net::http::Request& request
   std::vector<api::Compare> compares;
   if (request.Parameter("revision")) {
     const Result<std::uint64_t> revision = NumberIn(request, "revision", 0);
-    if (!revision.ok()) {
-      return revision.status();
-    }
+    CAIRN_RETURN_IF_ERROR(revision.status());
     compares.push_back(api::RevisionIs(key, revision.value()));
   }
   for (const auto& [name, value] : request.headers) {

@@ -5,6 +5,7 @@
 
 #include "base/common/check.h"
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 #include "net/wire/tcp.h"
 
 namespace cairn::door {
@@ -54,9 +55,7 @@ Result<std::unique_ptr<ClientDoor>> ClientDoor::Open(ClientDoorOptions options) 
                                        .most_unsent = kMostUnsent,
                                        .most_connections = options.most_connections},
                                       options.host, options.client_port, "client_port");
-  if (!listener.ok()) {
-    return listener.status();
-  }
+  CAIRN_RETURN_IF_ERROR(listener.status());
   return std::unique_ptr<ClientDoor>(
       new ClientDoor(std::move(listener).value(), std::move(options)));
 }
