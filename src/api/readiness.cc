@@ -6,8 +6,8 @@ std::vector<ReadinessCheck> CheckReadiness(const StatusReport& report) {
   const ReplicaStatus& status = report.replica;
   const Member* const own = report.members.table.Find(status.node);
   const bool needs_no_vote = own != nullptr && own->role == MemberRole::kLearner;
-  const bool member = status.role != "forming" && status.role != "removed" &&
-                      (status.role != "learner" || needs_no_vote);
+  const bool member = status.role != NodeRole::kForming && status.role != NodeRole::kRemoved &&
+                      (status.role != NodeRole::kLearner || needs_no_vote);
   const bool sees_quorum = status.quorum && status.leader != 0;
   return {
       {"member", member && !status.leaving ? "" : status.words},

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/node_state.h"
 #include "api/situation.h"
 #include "base/common/ballot.h"
 #include "base/common/members.h"
@@ -20,10 +21,7 @@ namespace cairn::api {
 
 struct ReplicaStatus {
   NodeId node = 0;
-  /// "leader", "candidate", "follower", "learner" (it has no vote: it is a learner, it joins, or its
-  /// incarnation is not in the chain), "removed", "forming" (the cluster has no block 1 yet), "paused" (by
-  /// a stop).
-  std::string role;
+  NodeRole role = NodeRole::kUnknown;
   Ballot ballot;  ///< The ballot of the leader that it follows or is.
   Ballot promised;
   Ballot accepted;  ///< The ballot in which it accepted its log.
@@ -105,10 +103,7 @@ struct QueueEntry {
 /// The state of one link of a node.
 struct LinkStatus {
   NodeId peer = 0;
-  /// "up", "silent" (nothing heard lately), "cut" (failLink), "replaced" (the peer uses an
-  /// incarnation that the chain has replaced, and is not heeded), "forked" (the two nodes have decided
-  /// different chains), "other era" (one of them is from before a restore or recovery).
-  std::string state;
+  LinkState state = LinkState::kUnknown;
 };
 
 /// Bytes in a node's data directory. All are 0 if the node's program does not report them.

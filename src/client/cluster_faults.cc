@@ -120,7 +120,7 @@ Result<std::string> Heal(Client& client) {
   std::set<std::pair<NodeId, NodeId>> cut;
   for (const auto& [node, status] : before) {
     for (const api::LinkStatus& link : status.links) {
-      if (link.state == "cut" && cut.emplace(std::minmax(node, link.peer)).second) {
+      if (link.state == api::LinkState::kCut && cut.emplace(std::minmax(node, link.peer)).second) {
         sender.SetLink(FaultKind::kFixLink, node, link.peer);
       }
     }

@@ -26,7 +26,8 @@ std::string WhyVoteIsWithheld(const std::vector<NodeReport>& reports) {
 std::string WhyCannotRejoin(const std::vector<NodeReport>& reports, const Roll& roll, NodeId node) {
   const api::StatusReport* const own = ReportOf(reports, node);
   const MemberState* const state = roll.Find(node);
-  if (own == nullptr || own->replica.role != "forming" || state == nullptr || state->connected ||
+  if (own == nullptr || own->replica.role != api::NodeRole::kForming || state == nullptr ||
+      state->connected ||
       config::FoundersOf(own->members.table) == config::FoundersOf(roll.table) ||
       !config::HasChanged(roll.table)) {
     return "";
@@ -68,7 +69,7 @@ std::string FindObstacle(const std::vector<NodeReport>& reports, NodeId node, bo
            std::to_string(leader->replica.version) + ": start it with a newer release";
   }
   const auto is_refused = [node](const api::LinkStatus& link) {
-    return link.peer == node && link.state == "other era";
+    return link.peer == node && link.state == api::LinkState::kOtherEra;
   };
   if (own->replica.tip > 0 && own->era != leader->era &&
       std::ranges::any_of(leader->links, is_refused)) {

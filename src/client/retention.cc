@@ -67,7 +67,8 @@ std::string WhyNoCheckpoint(const std::vector<NodeReport>& reports, Slot slot) {
 std::string CheckpointProgress(const std::vector<NodeReport>& reports) {
   const api::ReplicaStatus* leader = nullptr;
   for (const NodeReport& node : reports) {
-    if (node.report && node.report->replica.role == "leader" && node.report->replica.quorum) {
+    if (node.report && node.report->replica.role == api::NodeRole::kLeader &&
+        node.report->replica.quorum) {
       leader = &node.report->replica;
     }
   }
@@ -169,7 +170,7 @@ Result<RetentionPolicy> AskPolicy(Client& client) {
     // A follower may not have applied the newest policy yet.
     if (std::ranges::any_of(reports, [](const NodeReport& node) {
           return node.report && node.report->replica.quorum &&
-                 (node.report->replica.role == "leader" ||
+                 (node.report->replica.role == api::NodeRole::kLeader ||
                   node.report->replica.applied >= node.report->replica.goal);
         })) {
       return PolicyIn(reports).value_or(RetentionPolicy{});

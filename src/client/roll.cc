@@ -15,7 +15,7 @@ constexpr Micros kRollPause = 100'000;
 const api::StatusReport* BestInformed(const std::vector<NodeReport>& reports) {
   const auto rank = [](const api::StatusReport& report) {
     return std::tuple(report.replica.quorum, report.members.table.changed,
-                      report.replica.role == "leader", report.replica.decided);
+                      report.replica.role == api::NodeRole::kLeader, report.replica.decided);
   };
   const api::StatusReport* best = nullptr;
   for (const NodeReport& node : reports) {
@@ -31,9 +31,10 @@ MemberState StateOfMember(const Member& member, const api::StatusReport* own,
                           const api::StatusReport* leader) {
   MemberState state{.member = member};
   if (own != nullptr) {
-    const std::string& role = own->replica.role;
+    const api::NodeRole role = own->replica.role;
     state.connected = true;
-    state.counts = member.votes() && role != "learner" && role != "removed" && role != "paused" &&
+    state.counts = member.votes() && role != api::NodeRole::kLearner &&
+                   role != api::NodeRole::kRemoved && role != api::NodeRole::kPaused &&
                    (own->incarnation == 0 || member.VotesAs(own->incarnation));
     state.decided = own->replica.decided;
     state.speaks = own->replica.speaks;
@@ -89,7 +90,7 @@ Roll TakeRoll(const std::vector<NodeReport>& reports) {
     roll.cluster_key = best->cluster_key;
   }
   const bool names_links =
-      !roll.table.all.empty() && roll.leader != 0 && best->replica.role == "leader";
+      !roll.table.all.empty() && roll.leader != 0 && best->replica.role == api::NodeRole::kLeader;
   if (roll.table.all.empty()) {
     for (const NodeReport& node : reports) {
       roll.table.all.push_back({.id = node.node});

@@ -22,7 +22,7 @@ void TakeReport(const api::ClientReply& reply, const Status& sender, NodeReport*
   } else if (const auto* status = std::get_if<api::StatusReport>(&reply.body)) {
     report->report = *status;
     for (const api::LinkStatus& link : status->links) {
-      (*heard)[link.peer] |= link.state == "up";
+      (*heard)[link.peer] |= link.state == api::LinkState::kUp;
     }
   } else if (const auto* answer = std::get_if<api::Answer>(&reply.body)) {
     report->reason = answer->message;

@@ -292,8 +292,9 @@ api::StatusReport Node::Report() const {
   for (const Member& peer : replica_.contacts().peers) {
     // A node without a vote also dials nodes of its file that are no members.
     if (replica_.members().Find(peer.id) != nullptr || replica_.Hears(peer.id)) {
-      report.links.push_back(
-          {peer.id, peers_->IsCut(peer.id) ? "cut" : replica_.fencing().LinkTo(peer.id)});
+      report.links.push_back({peer.id, peers_->IsCut(peer.id)
+                                           ? api::LinkState::kCut
+                                           : replica_.fencing().LinkTo(peer.id)});
     }
   }
   report.dropped = peers_->dropped() + door_->dropped();
@@ -305,7 +306,7 @@ api::StatusReport Node::Report() const {
   memory_watch_.state().Describe(&report);
   if (driver_.stops().paused()) {
     // What the node knew when it was paused no longer describes the cluster.
-    report.replica.role = "paused";
+    report.replica.role = api::NodeRole::kPaused;
     report.replica.quorum = false;
     report.replica.leader = 0;
     report.replica.words = "node " + std::to_string(self_) + " is paused";
@@ -412,7 +413,7 @@ void Node::SayWhoIsSilent() {
       spdlog::warn(*news);
     }
     // A node that is heard and not heeded has a line of its own.
-    if (!expected || (!hears && std::string_view(replica_.fencing().LinkTo(node)) != "silent")) {
+    if (!expected || (!hears && replica_.fencing().LinkTo(node) != api::LinkState::kSilent)) {
       one_way_.Forget(node);
     } else if (one_way_.Look({node, hears, peers_->Reaches(node)}, replica_now_)) {
       spdlog::warn(WordsOfOneWay(node));
@@ -592,7 +593,7 @@ void Node::Measure(const api::ReplicaStatus& status) {
     const paxos::Heartbeat* const last = replica_.LastOf(link.peer);
     const auto& fetched = replica_.transfer().learner().fetched();
     metrics_->Set(link.peer,
-                  {.up = link.state == "up",
+                  {.up = link.state == api::LinkState::kUp,
                    .behind = status.decided - std::min(status.decided, last ? last->decided : 0),
                    .round_trip = replica_.ToAndFrom(link.peer),
                    .fetched = fetched.contains(link.peer) ? fetched.at(link.peer) : 0});

@@ -27,7 +27,7 @@ bool IsRefused(Stage& stage, net::PeerNetwork& pretender, NodeId as) {
     (void)pretender.Next();
     const api::StatusReport report = stage.nodes()[1].Report();
     const auto link = std::ranges::find(report.links, as, &api::LinkStatus::peer);
-    return report.dropped > before && link->state == "silent";
+    return report.dropped > before && link->state == api::LinkState::kSilent;
   });
 }
 

@@ -129,7 +129,7 @@ std::string RequestWords(const Block& block) {
 }
 
 std::string StatusWords(const api::ReplicaStatus& status) {
-  return status.role + ", promised " + status.promised.ToString() + " tip " +
+  return api::NameOf(status.role) + ", promised " + status.promised.ToString() + " tip " +
          std::to_string(status.tip) + " decided " + std::to_string(status.decided) + ": " +
          status.words;
 }

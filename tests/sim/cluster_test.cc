@@ -50,7 +50,7 @@ TEST(ClusterTest, ANewClusterFormsWhenAllHaveBeenUpOnce) {
   s.world.Kill(2);
   s.world.Kill(4);
   s.world.RunFor(5 * kSecond);
-  EXPECT_EQ(s.world.replica(1).Report().role, "forming");
+  EXPECT_EQ(s.world.replica(1).Report().role, api::NodeRole::kForming);
   EXPECT_NE(s.Words(1).find("nodes 2 and 4"), std::string::npos) << s.Words(1);
   EXPECT_FALSE(s.Writes(1, kSecond));
   s.world.Start(2);
@@ -215,7 +215,7 @@ TEST(ClusterTest, ACandidateThatIsOvertakenWhileItFetchesGoesOnAsAFollower) {
               {rest[2], rest[1]},
               {rest[0], rest[1]}});
   s.world.RunFor(5 * kSecond);
-  EXPECT_EQ(s.world.replica(late).Report().role, "follower");
+  EXPECT_EQ(s.world.replica(late).Report().role, api::NodeRole::kFollower);
   s.world.EndAllFaults();
   EXPECT_TRUE(s.SomeoneWrites(s.world.ids(), kSecond)) << s.Trouble();
 }

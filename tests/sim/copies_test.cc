@@ -114,9 +114,10 @@ void MeetsAnotherChain(std::uint64_t seed, int writes_here, int writes_there) {
   }
   here.world.RunFor(kSecond);
   for (const NodeId node : here.Except({1})) {
-    EXPECT_STREQ(here.world.replica(node).fencing().LinkTo(1), "forked")
+    EXPECT_EQ(here.world.replica(node).fencing().LinkTo(1), api::LinkState::kForked)
         << node << ", seed " << seed;
-    EXPECT_STREQ(here.world.copy(1)->fencing().LinkTo(node), "forked") << node << ", seed " << seed;
+    EXPECT_EQ(here.world.copy(1)->fencing().LinkTo(node), api::LinkState::kForked)
+        << node << ", seed " << seed;
   }
   EXPECT_EQ(here.Trouble(), "none");
 }

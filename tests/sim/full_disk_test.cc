@@ -68,7 +68,7 @@ TEST(FullDiskTest, WithoutAReserveTheAnswerNamesTheDisksAndAllIsWellWithRoomAgai
         std::string text = s.Trouble();
         for (const NodeId id : s.world.ids()) {
           const api::ReplicaStatus status = s.world.replica(id).Report();
-          text += "\n  node " + std::to_string(id) + ": " + status.role + ", tip " +
+          text += "\n  node " + std::to_string(id) + ": " + api::NameOf(status.role) + ", tip " +
                   std::to_string(status.tip) + ", decided " + std::to_string(status.decided) +
                   ", round " + std::to_string(status.promised.round) + ": " + status.words;
         }

@@ -211,7 +211,7 @@ TEST(MembersInAClusterTest, ANodeThatMissedItsRemovalIsToldAndHarmsNobody) {
     ASSERT_TRUE(
         s.world.RunUntil([&] { return s.world.replica(gone).removed() != 0; }, 5 * kSecond));
     EXPECT_EQ(s.world.replica(gone).removed(), removal.slot);
-    EXPECT_EQ(s.world.replica(gone).Report().role, "removed");
+    EXPECT_EQ(s.world.replica(gone).Report().role, api::NodeRole::kRemoved);
     EXPECT_FALSE(s.Wins(gone));
     EXPECT_EQ(s.world.replica(s.leader).acceptor().promised().node, s.leader);
     EXPECT_TRUE(s.Writes(s.leader, kSecond));

@@ -130,7 +130,7 @@ void World::CheckBackpressure(NodeId id) {
 
 void World::Heal() {
   const auto standing = [this](NodeId id) {
-    return Up(id) && replica(id).Report().role == "candidate";
+    return Up(id) && replica(id).Report().role == api::NodeRole::kCandidate;
   };
   if (!cuts_.empty() && std::ranges::any_of(nodes_.ids(), standing)) {
     situations_.Note(Situation::kHealedDuringPhaseOne);

@@ -38,7 +38,7 @@ void World::NoteArrival(NodeId to, const replica::Inbound& inbound, std::uint64_
       situations_.Note(Situation::kFollowerBroughtUp);
     }
   } else if (std::holds_alternative<paxos::Blocks>(inbound.message)) {
-    if (nodes_.at(to).replica->Report().role == "candidate") {
+    if (nodes_.at(to).replica->Report().role == api::NodeRole::kCandidate) {
       situations_.Note(Situation::kCatchUpDuringElection);
     }
     if (!nodes_.at(inbound.from).replica || !nodes_.at(inbound.from).replica->leading()) {

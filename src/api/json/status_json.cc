@@ -117,7 +117,7 @@ text::Json NodeJson(NodeId node, const api::StatusReport* report) {
   }
   if (report != nullptr) {
     const api::ReplicaStatus& status = report->replica;
-    json["role"] = status.role;
+    json["role"] = api::NameOf(status.role);
     json["ballot"] = BallotJson(status.ballot);
     json["promised"] = BallotJson(status.promised);
     json["accepted"] = BallotJson(status.accepted);
@@ -127,7 +127,7 @@ text::Json NodeJson(NodeId node, const api::StatusReport* report) {
     json["tip_hash"] = status.tip_hash.Hex();
     json["links"] = text::Json::object();
     for (const api::LinkStatus& link : report->links) {
-      json["links"][std::to_string(link.peer)] = link.state;
+      json["links"][std::to_string(link.peer)] = api::NameOf(link.state);
     }
     json["cluster_version"] = status.version;
     json["speaks"] = status.speaks;

@@ -17,10 +17,11 @@ std::string NodeWords(NodeId node, const std::string& words) {
 }
 
 bool HasItsVote(const Members& table, const api::StatusReport& node) {
-  const std::string& role = node.replica.role;
+  const api::NodeRole role = node.replica.role;
   const Member* const member = table.Find(node.replica.node);
   // A node reports no table until it has applied the block that names the members.
-  return (role == "leader" || role == "follower" || role == "candidate") &&
+  return (role == api::NodeRole::kLeader || role == api::NodeRole::kFollower ||
+          role == api::NodeRole::kCandidate) &&
          (table.all.empty() || (member != nullptr && member->VotesAs(node.incarnation)));
 }
 
@@ -28,7 +29,7 @@ bool HasItsVote(const Members& table, const api::StatusReport& node) {
 const api::StatusReport* FollowedLeader(const std::vector<client::NodeReport>& members) {
   for (const client::NodeReport& candidate : members) {
     const std::optional<api::StatusReport>& own = candidate.report;
-    if (!own || own->replica.role != "leader" || !own->replica.quorum) {
+    if (!own || own->replica.role != api::NodeRole::kLeader || !own->replica.quorum) {
       continue;
     }
     const Members& table = own->members.table;
@@ -77,7 +78,7 @@ class WaitRound {
       lacks.push_back(LackOfDown(node));
     }
     for (const client::NodeReport& node : all_) {
-      if (wanted.no_leader && node.report && node.report->replica.role == "leader") {
+      if (wanted.no_leader && node.report && node.report->replica.role == api::NodeRole::kLeader) {
         lacks.push_back(NodeWords(node.node, "still leads"));
       }
     }
@@ -168,10 +169,10 @@ class WaitRound {
     }
     for (const client::NodeReport& node : all_) {
       const auto hears = [id](const api::LinkStatus& link) {
-        return link.peer == id && link.state == "up";
+        return link.peer == id && link.state == api::LinkState::kUp;
       };
       // A paused node does not notice that a link falls silent.
-      if (node.report && node.report->replica.role != "paused" &&
+      if (node.report && node.report->replica.role != api::NodeRole::kPaused &&
           std::ranges::any_of(node.report->links, hears)) {
         return NodeWords(node.node, "still hears node " + std::to_string(id));
       }
@@ -224,7 +225,9 @@ class WaitRound {
                        "has another tip than the leader, at slot " + std::to_string(status.tip));
     }
     // A block that readmits it is still to come.
-    return status.role == "learner" && leader_->members.table.HasVoter(id) ? LackOfVote(id) : "";
+    return status.role == api::NodeRole::kLearner && leader_->members.table.HasVoter(id)
+               ? LackOfVote(id)
+               : "";
   }
 
   const std::vector<client::NodeReport> members_;

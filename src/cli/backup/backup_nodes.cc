@@ -41,7 +41,7 @@ Result<backup::BaseName> AddKeptHeadsOf(client::Client* client, NodeId node,
 
 /// A follower hears of a decision a moment after its leader.
 bool IsCurrentForBackup(const api::ReplicaStatus& status, Slot last) {
-  return status.tip >= last && status.lost == 0 && status.role != "paused";
+  return status.tip >= last && status.lost == 0 && status.role != api::NodeRole::kPaused;
 }
 
 /// The smaller, the earlier the node is asked.
@@ -51,7 +51,10 @@ int RankForBackup(const client::NodeReport& node, NodeId preferred, Slot last) {
   }
   const api::ReplicaStatus& status = node.report->replica;
   const bool is_current = IsCurrentForBackup(status, last);
-  return node.node == preferred ? 0 : !is_current ? 3 : status.role == "leader" ? 2 : 1;
+  return node.node == preferred                  ? 0
+         : !is_current                           ? 3
+         : status.role == api::NodeRole::kLeader ? 2
+                                                 : 1;
 }
 
 /// Keeps in the order the nodes that have the block at `first`. Compacted if all that answer have pruned it.
@@ -82,7 +85,7 @@ Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& 
   bool has_current = false;
   Status refusal = Status::Unavailable("no node answers; see `cairn status`, and try again");
   for (const client::NodeReport& node : reports) {
-    const bool serves = node.report && node.report->replica.role != "paused";
+    const bool serves = node.report && node.report->replica.role != api::NodeRole::kPaused;
     const Result<backup::BaseName> base =
         serves ? AddKeptHeadsOf(client, node.node, head, &nodes) : refusal;
     if (base.status().code() == Code::kDenied) {

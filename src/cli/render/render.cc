@@ -78,7 +78,7 @@ TableRow NodeRow(const client::NodeReport& report, const Members& table) {
   const api::ReplicaStatus& status = report.report->replica;
   std::vector<std::string> links;
   for (const api::LinkStatus& link : report.report->links) {
-    links.push_back(std::to_string(link.peer) + " " + link.state);
+    links.push_back(std::to_string(link.peer) + " " + api::NameOf(link.state));
   }
   std::string link_text;
   for (const std::string& link : links) {
@@ -87,7 +87,7 @@ TableRow NodeRow(const client::NodeReport& report, const Members& table) {
   const Member* const member = table.Find(report.node);
   const bool joins = member != nullptr && member->role == MemberRole::kJoining;
   return {id,
-          joins && status.role == "learner" ? "joining" : status.role,
+          joins && status.role == api::NodeRole::kLearner ? "joining" : api::NameOf(status.role),
           status.ballot.ToString(),
           std::to_string(status.decided),
           std::to_string(status.applied),

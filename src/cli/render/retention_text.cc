@@ -70,7 +70,7 @@ std::string RetentionLines(const std::vector<client::NodeReport>& reports) {
       bases[status.base].Add(node.node, status.base_bytes);
       pending[status.pending].Add(node.node, status.pending_bytes);
       agreed = std::max(agreed, status.agreed);
-      if (status.role == "leader" && status.quorum && status.agreed <= status.base) {
+      if (status.role == api::NodeRole::kLeader && status.quorum && status.agreed <= status.base) {
         waits = status.pruning_waits;
       }
     }

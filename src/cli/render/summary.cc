@@ -40,7 +40,7 @@ NodeId LeaderOf(const std::vector<client::NodeReport>& reports) {
       continue;
     }
     const ReplicaStatus* leader = Find(reports, status.leader);
-    if (leader != nullptr && (leader->role != "leader" || !leader->quorum)) {
+    if (leader != nullptr && (leader->role != api::NodeRole::kLeader || !leader->quorum)) {
       continue;
     }
     if (best == nullptr || best->ballot < status.ballot) {
@@ -67,11 +67,11 @@ struct Attendance {
         continue;
       }
       const ReplicaStatus& status = *found;
-      (status.role == "learner" ? learners : voters).push_back(member.id);
-      if (status.role == "learner" || status.role == "forming") {
+      (status.role == api::NodeRole::kLearner ? learners : voters).push_back(member.id);
+      if (status.role == api::NodeRole::kLearner || status.role == api::NodeRole::kForming) {
         without_vote.push_back(member.id);
       }
-      forming = forming || status.role == "forming";
+      forming = forming || status.role == api::NodeRole::kForming;
       has_chain = has_chain || status.decided > 0;
       // A learner can't say why there is no leader.
       if (newest == nullptr || Rank(*newest) < Rank(status)) {
@@ -80,7 +80,7 @@ struct Attendance {
     }
   }
   static std::pair<bool, Ballot> Rank(const ReplicaStatus& status) {
-    return std::pair(status.role != "learner", status.ballot);
+    return std::pair(status.role != api::NodeRole::kLearner, status.ballot);
   }
   [[nodiscard]] std::size_t answering() const { return total - silent.size() - refusing.size(); }
   [[nodiscard]] std::string Count() const {
@@ -127,7 +127,8 @@ std::vector<NodeId> NotHeeded(const std::vector<client::NodeReport>& reports) {
          report.report ? report.report->links : std::vector<api::LinkStatus>()) {
       // Both ends of a link say "other era". The end that has a majority counts.
       const bool is_old =
-          link.state == "replaced" || (link.state == "other era" && report.report->replica.quorum);
+          link.state == api::LinkState::kReplaced ||
+          (link.state == api::LinkState::kOtherEra && report.report->replica.quorum);
       if (is_old && Find(reports, link.peer) != nullptr) {
         nodes.insert(link.peer);
       }
@@ -226,7 +227,8 @@ void CheckDivergence(const api::StatusReport& report, Summary* summary) {
       summary->problem = Status::Integrity(note);
     }
   }
-  if (const auto link = std::ranges::find(report.links, "forked", &api::LinkStatus::state);
+  if (const auto link =
+          std::ranges::find(report.links, api::LinkState::kForked, &api::LinkStatus::state);
       link != report.links.end()) {
     summary->problem = Status::Integrity(
         text::NodesText(std::set{report.replica.node, link->peer}) + " have different chains");

@@ -283,11 +283,13 @@ Page Console::PrintStatus(const Arguments& /*arguments*/) {
   const api::ReplicaStatus& status = report.replica;
   std::string text = fmt::format(
       "node {} is {}{}; ballot {}, promised {}, accepted {}; decided {}, applied {}, tip {} {}\n",
-      status.node, status.role == "forming" || status.role == "paused" ? "" : "a ", status.role,
-      status.ballot.ToString(), status.promised.ToString(), status.accepted.ToString(),
-      status.decided, status.applied, status.tip, status.tip_hash.Hex());
+      status.node,
+      status.role == api::NodeRole::kForming || status.role == api::NodeRole::kPaused ? "" : "a ",
+      api::NameOf(status.role), status.ballot.ToString(), status.promised.ToString(),
+      status.accepted.ToString(), status.decided, status.applied, status.tip,
+      status.tip_hash.Hex());
   for (const api::LinkStatus& link : report.links) {
-    text += fmt::format("link to node {}: {}\n", link.peer, link.state);
+    text += fmt::format("link to node {}: {}\n", link.peer, api::NameOf(link.state));
   }
   for (const std::string& note : NotesOf(report)) {
     text += note + "\n";

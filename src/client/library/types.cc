@@ -121,7 +121,7 @@ Client::NodeStatus StatusOf(const client::NodeReport& report) {
   if (report.report) {
     const api::ReplicaStatus& replica = report.report->replica;
     status.reachable = true;
-    status.role = replica.role;
+    status.role = api::NameOf(replica.role);
     status.quorum = replica.quorum;
     status.decided = replica.decided;
     status.leader = replica.leader;

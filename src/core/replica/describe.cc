@@ -98,12 +98,13 @@ api::ReplicaStatus Replica::Report() const {
   status.node = core_.options.self;
   status.removed = core_.RemovedAt();
   status.voters = core_.members().CountVoters();
-  status.role = status.removed != 0                                                     ? "removed"
-                : !IsVoter() || (!core_.Formed() && transfer_.install().replaces_log()) ? "learner"
-                : !core_.Formed() && core_.log().tip() == 0                             ? "forming"
-                : core_.leader                                                          ? "leader"
-                : candidate_ ? "candidate"
-                             : "follower";
+  status.role = status.removed != 0 ? api::NodeRole::kRemoved
+                : !IsVoter() || (!core_.Formed() && transfer_.install().replaces_log())
+                    ? api::NodeRole::kLearner
+                : !core_.Formed() && core_.log().tip() == 0 ? api::NodeRole::kForming
+                : core_.leader                              ? api::NodeRole::kLeader
+                : candidate_                                ? api::NodeRole::kCandidate
+                                                            : api::NodeRole::kFollower;
   const NodeId leader = core_.LeaderHint();
   status.leader = leader;
   status.promised = core_.acceptor.promised();

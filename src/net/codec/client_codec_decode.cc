@@ -271,7 +271,8 @@ api::StatusReport Take(wire::StatusReport* from, FieldCheck& check) {
   api::StatusReport report;
   api::ReplicaStatus& replica = report.replica;
   replica.node = CheckedNodeNotNone(from->node(), check);
-  replica.role = CheckedText(from->mutable_role(), check);
+  replica.role =
+      api::FromName<api::NodeRole>(api::kNodeRoleNames, CheckedText(from->mutable_role(), check));
   replica.ballot = CheckedBallot(from->ballot(), check);
   replica.promised = CheckedBallot(from->promised(), check);
   replica.accepted = CheckedBallot(from->accepted(), check);
@@ -296,7 +297,8 @@ api::StatusReport Take(wire::StatusReport* from, FieldCheck& check) {
   report.incarnation = from->incarnation();
   for (wire::LinkStatus& link : *from->mutable_links()) {
     report.links.push_back({.peer = CheckedNodeNotNone(link.peer(), check),
-                            .state = CheckedText(link.mutable_state(), check)});
+                            .state = api::FromName<api::LinkState>(
+                                api::kLinkStateNames, CheckedText(link.mutable_state(), check))});
   }
   report.dropped = from->dropped();
   replica.goal = CheckedSlot(from->goal(), check);

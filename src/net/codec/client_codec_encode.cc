@@ -206,7 +206,7 @@ void Put(const api::StatusReport& from, wire::Reply& reply, BlockLoan& /*loan*/)
   wire::StatusReport* to = reply.mutable_status();
   const api::ReplicaStatus& replica = from.replica;
   to->set_node(replica.node);
-  to->set_role(replica.role);
+  to->set_role(api::NameOf(replica.role));
   Fill(replica.ballot, to->mutable_ballot());
   Fill(replica.promised, to->mutable_promised());
   Fill(replica.accepted, to->mutable_accepted());
@@ -225,7 +225,7 @@ void Put(const api::StatusReport& from, wire::Reply& reply, BlockLoan& /*loan*/)
   for (const api::LinkStatus& link : from.links) {
     wire::LinkStatus* added = to->add_links();
     added->set_peer(link.peer);
-    added->set_state(link.state);
+    added->set_state(api::NameOf(link.state));
   }
   to->set_dropped(from.dropped);
   to->set_goal(replica.goal);

@@ -293,7 +293,7 @@ Interceptor::Decision Interceptor::ReadThePast(door::InboundCall* call, Revision
 
 api::ReplyBody Interceptor::CutOffReply(const door::ReturnAddress& to, api::ReplyBody body) const {
   if (auto* const report = std::get_if<api::StatusReport>(&body)) {
-    report->replica.role = "follower";
+    report->replica.role = api::NodeRole::kFollower;
     report->replica.leader = 0;
     report->replica.quorum = false;
     report->replica.words = "no majority: the crash test has cut this node off";

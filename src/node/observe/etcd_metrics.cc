@@ -77,7 +77,7 @@ void EtcdMetrics::Set(const api::StatusReport& report, const Beside& beside) {
       size + (report.replica.full ? 0 : LessOrZero(beside.free, kDiskReserveBytes + beside.kept));
   for (NodeId node = 1; node <= kMaxNodes; ++node) {
     const auto link = std::ranges::find(report.links, node, &api::LinkStatus::peer);
-    peers_.at(node).up = link != report.links.end() && link->state == "up";
+    peers_.at(node).up = link != report.links.end() && link->state == api::LinkState::kUp;
     peers_.at(node).id = link == report.links.end() ? 0 : id_of(node);
   }
 }

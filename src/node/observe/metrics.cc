@@ -255,7 +255,7 @@ void Metrics::Turned(Micros took) {
 void Metrics::Set(const api::StatusReport& report) {
   const api::ReplicaStatus& status = report.replica;
   const auto set = [this](Figure figure, auto value) { Set(figure, static_cast<double>(value)); };
-  set(Figure::kIsLeader, status.role == "leader");
+  set(Figure::kIsLeader, status.role == api::NodeRole::kLeader);
   set(Figure::kHasQuorum, status.quorum);
   set(Figure::kReady, api::WhyNotReady(report).empty());
   set(Figure::kBallotRound, status.ballot.round);

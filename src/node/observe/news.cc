@@ -66,7 +66,7 @@ void News::Look(const Facts& facts, Micros now) {
 
 void News::LookAtLead(const Facts& facts) {
   const replica::Leadership& lead = facts.leadership;
-  const bool leads = facts.status.role == "leader";
+  const bool leads = facts.status.role == api::NodeRole::kLeader;
   if (leading_ && !leads && lead.ballot == led_) {
     const std::size_t nodes = facts.status.heard + facts.status.missing.size();
     Tell(fmt::format(
@@ -118,7 +118,7 @@ void News::LookAtDistance(const Facts& facts, Micros now) {
   }
   const bool was_away = away_since_ && now - *away_since_ >= kAway;
   const Slot missed = status.goal - std::min(status.goal, was_away ? away_tip_ : status.tip);
-  if ((was_away && missed > 0 && status.goal > 1 && status.role != "leader") ||
+  if ((was_away && missed > 0 && status.goal > 1 && status.role != api::NodeRole::kLeader) ||
       behind >= kFarBehind) {
     return_ = Return{.from = was_away ? away_tip_ : status.tip, .began = now};
     fetched_ = was_away ? fetched_ : facts.fetched;

@@ -7,7 +7,7 @@ namespace {
 
 StatusReport Healthy() {
   StatusReport report;
-  report.replica.role = "follower";
+  report.replica.role = api::NodeRole::kFollower;
   report.replica.leader = 1;
   report.replica.quorum = true;
   report.replica.words = "node 1 leads";
@@ -19,7 +19,7 @@ StatusReport Healthy() {
 TEST(ReadinessTest, ANodeIsReadyOnceItCanDoAllItsWork) {
   EXPECT_EQ(WhyNotReady(Healthy()), "");
   StatusReport forming = Healthy();
-  forming.replica.role = "forming";
+  forming.replica.role = api::NodeRole::kForming;
   EXPECT_EQ(WhyNotReady(forming), "node 1 leads");
   StatusReport alone = Healthy();
   alone.replica.quorum = false;

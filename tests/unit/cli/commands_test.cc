@@ -103,7 +103,7 @@ TEST_F(CommandsTest, ExchangedNodesAreNeverShownAsEachOther) {
     if (std::holds_alternative<api::StatusCall>(body)) {
       api::StatusReport report;
       report.replica.quorum = true;
-      report.replica.role = "leader";
+      report.replica.role = api::NodeRole::kLeader;
       report.replica.leader = 3;
       return report;
     }
@@ -258,7 +258,7 @@ TEST_F(CommandsTest, TheTimeoutBoundsAVerb) {
 TEST_F(CommandsTest, StatusHasAnExitCodeOfItsOwn) {
   fake_.SetAnswers([](const api::CallBody&) {
     api::StatusReport report;
-    report.replica.role = "leader";
+    report.replica.role = api::NodeRole::kLeader;
     report.replica.quorum = true;
     report.replica.leader = 1;
     return report;

@@ -124,7 +124,7 @@ TEST(ClientExtremesTest, AReportAtItsExtremesIsShown) {
       fake.SetAnswers([&](const api::CallBody&) {
         api::StatusReport report;
         report.replica.node = static_cast<NodeId>(number);
-        report.replica.role = report.replica.words = text;
+        report.replica.words = text;
         report.replica.ballot =
             report.replica.promised = {number, static_cast<NodeId>(number), number};
         report.replica.decided = report.replica.applied = report.replica.tip = number;
@@ -132,7 +132,7 @@ TEST(ClientExtremesTest, AReportAtItsExtremesIsShown) {
         report.replica.leader = static_cast<NodeId>(number);
         report.replica.heard = number;
         report.dropped = report.verified = report.sessions = report.incarnation = number;
-        report.links = {{static_cast<NodeId>(number), text}};
+        report.links = {{static_cast<NodeId>(number), api::LinkState::kUnknown}};
         report.notes = {text};
         return report;
       });

@@ -64,9 +64,9 @@ class FakeMembers {
     }
     api::StatusReport report;
     report.replica.node = node;
-    report.replica.role = node == 1                         ? "leader"
-                          : table.Votes(node, LifeOf(node)) ? "follower"
-                                                            : "learner";
+    report.replica.role = node == 1                         ? api::NodeRole::kLeader
+                          : table.Votes(node, LifeOf(node)) ? api::NodeRole::kFollower
+                                                            : api::NodeRole::kLearner;
     report.replica.leader = 1;
     report.replica.quorum = quorum;
     report.replica.decided = behind.contains(node) ? 10 : decided;

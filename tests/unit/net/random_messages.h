@@ -221,7 +221,7 @@ class RandomMessages {
   std::vector<api::ReplyBody> EveryReply() {
     api::StatusReport report;
     report.replica = {.node = Node(),
-                      .role = "leader",
+                      .role = api::NodeRole::kLeader,
                       .ballot = Ballot(),
                       .promised = Ballot(),
                       .accepted = Ballot(),
@@ -235,7 +235,7 @@ class RandomMessages {
                       .missing = {Node(), Node()},
                       .words = Bytes(80)};
     report.incarnation = Wide();
-    report.links = {{Node(), "up"}, {Node(), "cut"}};
+    report.links = {{Node(), api::LinkState::kUp}, {Node(), api::LinkState::kCut}};
     report.dropped = Wide();
     report.replica.goal = AnySlot();
     report.replica.lost = AnySlot();

@@ -94,7 +94,8 @@ TEST(FollowingTest, ANodeThatWasDownAtItsRemovalSaysSoAndSendsClientsOn) {
   ASSERT_TRUE(nodes.RunUntil([&] { return nodes[leader].Report().links.size() == 1; }));
 
   nodes.Start();
-  ASSERT_TRUE(nodes.RunUntil([&] { return nodes[away].Report().replica.role == "removed"; }));
+  ASSERT_TRUE(
+      nodes.RunUntil([&] { return nodes[away].Report().replica.role == api::NodeRole::kRemoved; }));
   const api::StatusReport report = nodes[away].Report();
   EXPECT_EQ(report.replica.removed, removal.slot);
   EXPECT_NE(api::WhyNotReady(report), "");

@@ -118,13 +118,14 @@ TEST(NodeTest, AStatusCallGetsTheReport) {
   Nodes nodes(2);
   nodes.Start();
   nodes.AwaitLeader();
-  ASSERT_TRUE(nodes.RunUntil([&] { return nodes[1].Report().links.at(0).state == "up"; }));
+  ASSERT_TRUE(
+      nodes.RunUntil([&] { return nodes[1].Report().links.at(0).state == api::LinkState::kUp; }));
   const auto report = std::get<api::StatusReport>(nodes.Call(1, api::StatusCall{}));
   EXPECT_EQ(report.replica.node, 1U);
   EXPECT_EQ(report.incarnation, nodes.memory(1).directory.identity().incarnation);
   ASSERT_EQ(report.links.size(), 1U);
   EXPECT_EQ(report.links[0].peer, 2U);
-  EXPECT_EQ(report.links[0].state, "up");
+  EXPECT_EQ(report.links[0].state, api::LinkState::kUp);
 }
 
 TEST(NodeTest, AChainCallGetsTheBlocksOfThisNode) {
@@ -166,14 +167,14 @@ TEST(NodeTest, FaultsAreDeniedUnlessTheClusterFileAllowsThem) {
               std::string::npos)
         << answer.message;
   }
-  EXPECT_NE(nodes[1].Report().links.at(0).state, "cut");
+  EXPECT_NE(nodes[1].Report().links.at(0).state, api::LinkState::kCut);
 }
 
 TEST(NodeTest, ALinkIsCutAndMendedAtBothEnds) {
   Nodes nodes(2);
   nodes.Start();
   nodes.AwaitLeader();
-  const auto states = [&](const std::string& state) {
+  const auto states = [&](api::LinkState state) {
     return nodes.RunUntil([&] {
       return nodes[1].Report().links.at(0).state == state &&
              nodes[2].Report().links.at(0).state == state;
@@ -182,7 +183,7 @@ TEST(NodeTest, ALinkIsCutAndMendedAtBothEnds) {
   const auto cut =
       std::get<api::FaultDone>(nodes.Call(1, api::FaultCall{Kind::kFailLink, 2, 1, 0}));
   EXPECT_EQ(cut.words, "the link between node 1 and node 2 is cut, in both directions");
-  EXPECT_TRUE(states("cut"));
+  EXPECT_TRUE(states(api::LinkState::kCut));
   EXPECT_TRUE(nodes.RunUntil([&] { return !nodes[1].Report().replica.quorum; }));
   const auto refused = nodes.Put(1, "key", "value");
   EXPECT_NE(refused.code, Code::kOk);
@@ -191,7 +192,7 @@ TEST(NodeTest, ALinkIsCutAndMendedAtBothEnds) {
   const auto mended =
       std::get<api::FaultDone>(nodes.Call(2, api::FaultCall{Kind::kFixLink, 2, 1, 0}));
   EXPECT_EQ(mended.words, "the link between node 2 and node 1 is restored");
-  EXPECT_TRUE(states("up"));
+  EXPECT_TRUE(states(api::LinkState::kUp));
   EXPECT_NE(nodes.AwaitLeader(), 0U);
 }
 

@@ -214,14 +214,14 @@ void Fencing::OnTellMemory(NodeId from, const TellMemory& told) {
   core_.Exit({ExitReason::Kind::kStaleDisk, 0, std::move(message), from});
 }
 
-const char* Fencing::LinkTo(NodeId node) const {
+api::LinkState Fencing::LinkTo(NodeId node) const {
   const auto as = [&](Stranger::Kind kind) { return strangers_.Hears(kind, node, core_.now); };
-  return as(Stranger::Kind::kSaysForked)         ? "forked"
-         : core_.election.Heard(node, core_.now) ? "up"
-         : as(Stranger::Kind::kOtherEra)         ? "other era"
-         : as(Stranger::Kind::kReplaced)         ? "replaced"
-         : as(Stranger::Kind::kForked)           ? "forked"
-                                                 : "silent";
+  return as(Stranger::Kind::kSaysForked)         ? api::LinkState::kForked
+         : core_.election.Heard(node, core_.now) ? api::LinkState::kUp
+         : as(Stranger::Kind::kOtherEra)         ? api::LinkState::kOtherEra
+         : as(Stranger::Kind::kReplaced)         ? api::LinkState::kReplaced
+         : as(Stranger::Kind::kForked)           ? api::LinkState::kForked
+                                                 : api::LinkState::kSilent;
 }
 
 }  // namespace cairn::replica

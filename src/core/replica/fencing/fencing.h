@@ -9,6 +9,7 @@
 #include <optional>
 #include <vector>
 
+#include "api/node_state.h"
 #include "core/replica/core.h"
 #include "core/replica/fencing/doubts.h"
 #include "core/replica/fencing/era.h"
@@ -60,8 +61,7 @@ class Fencing {
   [[nodiscard]] bool IsOfOtherEra(NodeId node) const {
     return strangers_.Hears(Stranger::Kind::kOtherEra, node, core_.now);
   }
-  /// The state of the link to that node, as api::LinkStatus names it.
-  [[nodiscard]] const char* LinkTo(NodeId node) const;
+  [[nodiscard]] api::LinkState LinkTo(NodeId node) const;
   /// Returns the rejected senders that are to be logged, since the last call.
   [[nodiscard]] std::vector<Stranger> TakeStrangers() { return strangers_.Take(); }
 

@@ -34,7 +34,7 @@ bool IsBelow(std::string_view path, std::string_view root) {
 /// `report` null: the node has not answered, or was not asked.
 std::vector<api::ReadinessCheck> EtcdChecks(const Bridge& bridge, const api::StatusReport* report) {
   const std::string silence = report == nullptr ? "the node does not answer" : "";
-  const bool is_learner = report != nullptr && report->replica.role == "learner";
+  const bool is_learner = report != nullptr && report->replica.role == api::NodeRole::kLearner;
   const bool is_disputed = report != nullptr && report->comparison.is_disputed;
   return {{"data_corruption", is_disputed ? std::string(api::kDisputedState) : silence},
           {kAliveCheck, HasStuckLoop(bridge) ? "the node's loop hangs" : ""},

@@ -80,7 +80,7 @@ void Feed::TakeStatus() {
   event_["node"] = json::LiveNodeJson(facts_->self, report);
   event_["node"]["start"] = StartJson(facts_->start);
   // A node that is paused answers only questions about itself.
-  if (report == nullptr || report->replica.role == "paused") {
+  if (report == nullptr || report->replica.role == api::NodeRole::kPaused) {
     return Tell();
   }
   const Slot tip = report->replica.tip;

@@ -29,7 +29,7 @@ class BenchTest : public CommandFixture {
         }
         api::StatusReport report;
         report.replica.node = self;
-        report.replica.role = self == leader ? "leader" : "follower";
+        report.replica.role = self == leader ? api::NodeRole::kLeader : api::NodeRole::kFollower;
         report.replica.leader = leader;
         report.replica.quorum = true;
         return api::ReplyBody(report);

@@ -16,7 +16,7 @@ class RetentionVerbsTest : public CommandFixture {
   RetentionVerbsTest() {
     for (auto& [id, node] : fake_.nodes) {
       status_[id] = {.node = id,
-                     .role = id == 1 ? "leader" : "follower",
+                     .role = id == 1 ? api::NodeRole::kLeader : api::NodeRole::kFollower,
                      .ballot = {},
                      .promised = {},
                      .accepted = {},

@@ -30,7 +30,7 @@ class WaitVerbTest : public CommandFixture {
   void Elect(NodeId leader) {
     for (auto& [id, report] : reports_) {
       report.replica.leader = leader;
-      report.replica.role = id == leader ? "leader" : "follower";
+      report.replica.role = id == leader ? api::NodeRole::kLeader : api::NodeRole::kFollower;
     }
   }
   void Reach(NodeId id, Slot slot) {
@@ -60,7 +60,7 @@ TEST_F(WaitVerbTest, AnObstacleOfAnAwaitedNodeEndsTheWaitBeforeTheTimeout) {
   reports_[3].replica.full = true;
   expect("the disk of node 3 is full");
   reports_[3].era.bytes[0] = 1;
-  reports_[1].links = {{3, "other era"}};
+  reports_[1].links = {{3, api::LinkState::kOtherEra}};
   expect("node 3 has its data from before a restore");
   reports_[3].replica.removed = 4;
   expect("node 3 runs on the directory from before its removal");
@@ -105,10 +105,10 @@ TEST_F(WaitVerbTest, ANodeIsDownWhenNobodyHearsIt) {
   EXPECT_EQ(Wait({"--up", "1,2,3"}), 0) << err_;
   EXPECT_EQ(Wait({"--down", "3"}), 3);
   fake_.nodes[3].up = false;
-  reports_[1].links = {{3, "up"}};
+  reports_[1].links = {{3, api::LinkState::kUp}};
   EXPECT_EQ(Wait({"--up", "3"}), 3);
   EXPECT_EQ(Wait({"--down", "3"}), 3);
-  reports_[1].links = {{3, "silent"}};
+  reports_[1].links = {{3, api::LinkState::kSilent}};
   EXPECT_EQ(Wait({"--down", "3"}), 0) << err_;
   EXPECT_EQ(Wait({"--same-tip"}), 3);
   EXPECT_EQ(Wait({"--same-tip", "--down", "3"}), 0) << err_;
@@ -133,11 +133,11 @@ TEST_F(WaitVerbTest, TheSameSlotWithAnotherHashIsNotTheSameTip) {
 
 TEST_F(WaitVerbTest, AWipedNodeIsReadmittedWhenTheLeadersTableHasItsNewLife) {
   reports_[3].incarnation = 33;
-  reports_[3].replica.role = "learner";
+  reports_[3].replica.role = api::NodeRole::kLearner;
   EXPECT_EQ(Wait({"--caught-up", "3"}), 0) << err_;
   EXPECT_EQ(Wait({"--readmitted", "3"}), 3);
   EXPECT_EQ(Wait({"--same-tip"}), 3);
-  reports_[3].replica.role = "follower";
+  reports_[3].replica.role = api::NodeRole::kFollower;
   EXPECT_EQ(Wait({"--readmitted", "3"}), 3);
   reports_[1].members.table.all[2].incarnation = 33;
   EXPECT_EQ(Wait({"--readmitted", "3"}), 0) << err_;

@@ -102,7 +102,7 @@ TEST_F(BlockFetchTest, GivesUpWithTheReasonOfEachNode) {
 }
 
 TEST_F(BlockFetchTest, FollowersComeFirst) {
-  const auto runs = [this](NodeId node, const char* role) {
+  const auto runs = [this](NodeId node, api::NodeRole role) {
     fake_.nodes[node].answer = [=](const api::CallBody& body) -> api::ReplyBody {
       if (std::holds_alternative<api::BackupCall>(body)) {
         return api::BackupPart{};
@@ -115,9 +115,9 @@ TEST_F(BlockFetchTest, FollowersComeFirst) {
     };
   };
   const chain::Head head{"origin", kNewest + 1, {}};
-  runs(1, "leader");
-  runs(2, "follower");
-  runs(3, "follower");
+  runs(1, api::NodeRole::kLeader);
+  runs(2, api::NodeRole::kFollower);
+  runs(3, api::NodeRole::kFollower);
   EXPECT_EQ(FindBackupNodes(&client_, {}, head)->order, (std::vector<NodeId>{2, 3, 1}));
 }
 
@@ -131,7 +131,7 @@ TEST_F(BlockFetchTest, AFullBackupTakesTheBaseOfANodeThatIsUpToDate) {
       }
       api::StatusReport report;
       report.replica.node = node;
-      report.replica.role = node == 1 ? "leader" : "follower";
+      report.replica.role = node == 1 ? api::NodeRole::kLeader : api::NodeRole::kFollower;
       report.replica.tip = tip;
       return report;
     };

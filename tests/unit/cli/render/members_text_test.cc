@@ -23,17 +23,20 @@ TEST(MembersTextTest, ARecordOfTheTableNamesEachNode) {
 }
 
 TEST(MembersTextTest, NodesThatReportNoTableAreAllVoters) {
-  const client::Roll roll = client::TakeRoll(
-      {Report(1, "leader", 9, 1, true), Report(2, "follower", 9, 1, true),
-       Report(3, "follower", 9, 1, true), Report(4, "follower", 9, 1, true), Silent(5)});
+  const client::Roll roll =
+      client::TakeRoll({Report(1, api::NodeRole::kLeader, 9, 1, true),
+                        Report(2, api::NodeRole::kFollower, 9, 1, true),
+                        Report(3, api::NodeRole::kFollower, 9, 1, true),
+                        Report(4, api::NodeRole::kFollower, 9, 1, true), Silent(5)});
   EXPECT_EQ(BearsText(roll), "without node 5, 4 of 5 voters tolerate 1 further failure");
-  EXPECT_EQ(BearsText(client::TakeRoll({Report(1, "leader", 9, 1, true)})),
+  EXPECT_EQ(BearsText(client::TakeRoll({Report(1, api::NodeRole::kLeader, 9, 1, true)})),
             "1 voter tolerates no failure");
 }
 
 TEST(MembersTextTest, NodesWithTheSameDifferenceShareALine) {
-  std::vector<client::NodeReport> reports = {Report(1, "leader", 9, 1, true),
-                                             Report(2, "follower", 9, 1, true), Silent(3)};
+  std::vector<client::NodeReport> reports = {Report(1, api::NodeRole::kLeader, 9, 1, true),
+                                             Report(2, api::NodeRole::kFollower, 9, 1, true),
+                                             Silent(3)};
   reports[0].report->differences = {"the file lacks node 4"};
   reports[1].report->differences = {"the file lacks node 4", "it runs elsewhere"};
   EXPECT_EQ(DifferenceLines(reports),

@@ -125,7 +125,8 @@ TEST(RenderTest, AnOperationInJsonHasTheDocumentedFields) {
 }
 
 TEST(RenderTest, AStatusInJsonHasTheDocumentedFields) {
-  const std::vector<client::NodeReport> reports = {Report(1, "leader", 9, 1, true), Silent(2)};
+  const std::vector<client::NodeReport> reports = {Report(1, api::NodeRole::kLeader, 9, 1, true),
+                                                   Silent(2)};
   const text::Json json = StatusJson(reports, Summarize(reports));
   EXPECT_EQ(Fields(json),
             (std::vector<std::string>{"leader", "quorum", "cluster_version", "retain",
@@ -160,8 +161,9 @@ TEST(RenderTest, AStatusInJsonHasTheDocumentedFields) {
 }
 
 TEST(RenderTest, StatusNamesTheNewestBackupThatAnyNodeKnows) {
-  std::vector<client::NodeReport> reports = {Report(1, "leader", 9, 1, true),
-                                             Report(2, "follower", 9, 1, true), Silent(3)};
+  std::vector<client::NodeReport> reports = {Report(1, api::NodeRole::kLeader, 9, 1, true),
+                                             Report(2, api::NodeRole::kFollower, 9, 1, true),
+                                             Silent(3)};
   const auto says = [&reports](const std::string& words) {
     return StatusText(reports, Summarize(reports)).find(words) != std::string::npos;
   };
@@ -176,7 +178,7 @@ TEST(RenderTest, StatusNamesTheNewestBackupThatAnyNodeKnows) {
 }
 
 TEST(RenderTest, WhatANodeIsBusyWithIsInItsStatus) {
-  client::NodeReport busy = Report(2, "follower", 1200, 1, true);
+  client::NodeReport busy = Report(2, api::NodeRole::kFollower, 1200, 1, true);
   busy.report->replica.goal = 52'000;
   busy.report->replica.lost = 3;
   busy.report->replica.full = true;
@@ -184,8 +186,8 @@ TEST(RenderTest, WhatANodeIsBusyWithIsInItsStatus) {
   busy.report->sessions = 81;
   busy.report->longest_turn = 12'345;
   busy.report->notes = {"the disk is slow", "it rains"};
-  const std::vector<client::NodeReport> reports = {Report(1, "leader", 9, 1, true), busy,
-                                                   Silent(3)};
+  const std::vector<client::NodeReport> reports = {Report(1, api::NodeRole::kLeader, 9, 1, true),
+                                                   busy, Silent(3)};
   const std::string text = StatusText(reports, Summarize(reports));
   EXPECT_NE(
       text.find("answer from node 3\n"
@@ -209,8 +211,8 @@ TEST(RenderTest, WhatANodeIsBusyWithIsInItsStatus) {
 }
 
 TEST(RenderTest, StatusShowsBasesAndInstalls) {
-  std::vector<client::NodeReport> reports = {Report(1, "leader", 900, 1, true),
-                                             Report(2, "follower", 5, 1, true)};
+  std::vector<client::NodeReport> reports = {Report(1, api::NodeRole::kLeader, 900, 1, true),
+                                             Report(2, api::NodeRole::kFollower, 5, 1, true)};
   reports[0].report->replica.speaks = kThirdVersion;
   reports[0].report->replica.base = 800;
   reports[0].report->replica.lost_parts = 1;
@@ -231,7 +233,7 @@ TEST(RenderTest, StatusShowsBasesAndInstalls) {
 }
 
 TEST(RenderTest, AFollowerThatIsAsFarAsTheNetworkLetsItIsNotCatchingUp) {
-  client::NodeReport near = Report(2, "follower", 1200, 1, true);
+  client::NodeReport near = Report(2, api::NodeRole::kFollower, 1200, 1, true);
   near.report->replica.goal = 1210;
   EXPECT_TRUE(NotesOf(*near.report).empty());
   near.report->replica.lost = 1;
@@ -241,8 +243,9 @@ TEST(RenderTest, AFollowerThatIsAsFarAsTheNetworkLetsItIsNotCatchingUp) {
 }
 
 TEST(RenderTest, AStatusForPeopleIsATableAndASentence) {
-  std::vector<client::NodeReport> reports = {Report(1, "leader", 9, 1, true),
-                                             Report(2, "follower", 10, 1, true), Silent(3)};
+  std::vector<client::NodeReport> reports = {Report(1, api::NodeRole::kLeader, 9, 1, true),
+                                             Report(2, api::NodeRole::kFollower, 10, 1, true),
+                                             Silent(3)};
   reports[0].report->longest_turn = 4'321;
   EXPECT_EQ(StatusText(reports, Summarize(reports)),
             "node  role      ballot  decided  applied  tip  tip hash      sessions  longest turn  "
@@ -261,8 +264,9 @@ TEST(RenderTest, AStatusForPeopleIsATableAndASentence) {
 TEST(RenderTest, TheClustersIdentityIsInItsStatus) {
   Hash block_1;
   block_1.bytes.fill(0xab);
-  std::vector<client::NodeReport> reports = {Report(1, "leader", 9, 1, true),
-                                             Report(2, "follower", 9, 1, true), Silent(3)};
+  std::vector<client::NodeReport> reports = {Report(1, api::NodeRole::kLeader, 9, 1, true),
+                                             Report(2, api::NodeRole::kFollower, 9, 1, true),
+                                             Silent(3)};
   reports[0].report->formed = block_1;  // the other one does not know it yet
   EXPECT_NE(StatusText(reports, Summarize(reports))
                 .find("cluster identity: " + block_1.Hex() + " (the hash of block 1)\n"),

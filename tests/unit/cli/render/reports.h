@@ -9,7 +9,7 @@
 namespace cairn::cli {
 
 /// A node that answers: what it follows or leads is in round 3.
-inline client::NodeReport Report(NodeId node, const std::string& role, Slot tip, NodeId leader,
+inline client::NodeReport Report(NodeId node, api::NodeRole role, Slot tip, NodeId leader,
                                  bool quorum) {
   client::NodeReport report;
   report.node = node;
@@ -23,7 +23,7 @@ inline client::NodeReport Report(NodeId node, const std::string& role, Slot tip,
   status.tip_hash.bytes.fill(static_cast<std::uint8_t>(tip));
   status.leader = leader;
   status.quorum = quorum;
-  report.report->links = {{node == 1 ? 2U : 1U, "up"}, {3, "cut"}};
+  report.report->links = {{node == 1 ? 2U : 1U, api::LinkState::kUp}, {3, api::LinkState::kCut}};
   return report;
 }
 

@@ -10,8 +10,9 @@ namespace cairn::cli {
 namespace {
 
 TEST(RetentionTextTest, StatusShowsPolicySizeAndCheckpoints) {
-  std::vector<client::NodeReport> reports = {Report(1, "leader", 900, 1, true),
-                                             Report(2, "follower", 700, 1, true), Silent(3)};
+  std::vector<client::NodeReport> reports = {Report(1, api::NodeRole::kLeader, 900, 1, true),
+                                             Report(2, api::NodeRole::kFollower, 700, 1, true),
+                                             Silent(3)};
   api::StatusReport& leader = *reports[0].report;
   api::StatusReport& behind = *reports[1].report;
   leader.replica.policy = {RetentionPolicy::Kind::kPeriod, 3600, true};

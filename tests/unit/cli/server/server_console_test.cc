@@ -197,7 +197,8 @@ TEST_F(ConsoleTest, StatusSaysWhoLeads) {
 
 TEST_F(ConsoleOfTwoTest, StatusShowsTheLinks) {
   Start();
-  ASSERT_TRUE(nodes_.RunUntil([&] { return nodes_[1].Report().links.at(0).state == "up"; }));
+  ASSERT_TRUE(
+      nodes_.RunUntil([&] { return nodes_[1].Report().links.at(0).state == api::LinkState::kUp; }));
   EXPECT_TRUE(Contains(Say("status"), "\nlink to node 2: up\n"));
 }
 
@@ -310,9 +311,11 @@ TEST_F(ConsoleOfTwoTest, ReconnectLeavesOutWhomItIsTold) {
   EXPECT_EQ(Say("reconnect 2"),
             "all connections are closed; node 2 is left out: no messages go there or come from "
             "there until the next reconnect\n");
-  EXPECT_TRUE(nodes_.RunUntil([&] { return nodes_[1].Report().links.at(0).state == "silent"; }));
+  EXPECT_TRUE(nodes_.RunUntil(
+      [&] { return nodes_[1].Report().links.at(0).state == api::LinkState::kSilent; }));
   EXPECT_EQ(Say("reconnect"), "the connections to node 2 were closed and are being opened again\n");
-  EXPECT_TRUE(nodes_.RunUntil([&] { return nodes_[1].Report().links.at(0).state == "up"; }));
+  EXPECT_TRUE(
+      nodes_.RunUntil([&] { return nodes_[1].Report().links.at(0).state == api::LinkState::kUp; }));
   Say("failLink(1,2)");
   EXPECT_EQ(Say("reconnect"),
             "the connections to node 2 were closed and are being opened again; the link to node 2 "

@@ -46,7 +46,7 @@ class ShellTest : public ::testing::Test {
       api::StatusReport report;
       report.replica.quorum = true;
       report.replica.leader = 2;
-      report.replica.role = "leader";
+      report.replica.role = api::NodeRole::kLeader;
       return report;
     }
     return std::nullopt;

@@ -76,7 +76,7 @@ TEST_F(FormingTest, AFormerMemberNeitherVotesNorStands) {
   node.Turns();
   EXPECT_TRUE(node.Said<paxos::Prepare>().empty());
   EXPECT_TRUE(node.Said<paxos::Promise>().empty());
-  EXPECT_EQ(node->Report().role, "learner");
+  EXPECT_EQ(node->Report().role, api::NodeRole::kLearner);
 }
 
 }  // namespace

@@ -148,7 +148,7 @@ TEST(ReplicaTest, HearsOnlyTheNodesOfItsCluster) {
 TEST(ReplicaTest, StandsWhenAMajorityIsThereAndNobodyLeads) {
   OneNode node;
   EXPECT_FALSE(node.Campaign().IsNone());
-  EXPECT_EQ(node->Report().role, "candidate");
+  EXPECT_EQ(node->Report().role, api::NodeRole::kCandidate);
 }
 
 TEST(ReplicaTest, NeverStandsWithoutAMajority) {
@@ -176,7 +176,7 @@ TEST(ReplicaTest, ALearnerNeitherStandsNorPromises) {
   const auto chain = std::vector<BlockPtr>{
       paxos::Genesis(), paxos::Forming({{1, 777}, {2, LifeOf(2)}, {3, LifeOf(3)}})};
   OneNode node({.chain = chain});
-  EXPECT_EQ(node->Report().role, "learner");
+  EXPECT_EQ(node->Report().role, api::NodeRole::kLearner);
   node.Pass(5'000'000);
   EXPECT_TRUE(node.Said<paxos::Prepare>().empty());
   node.Hear(2, paxos::Prepare{BallotOf(6, 2), 1, BallotOf(5, 3), 1});
@@ -196,7 +196,7 @@ TEST(ReplicaTest, ARefusedCandidateStandsAgainAboveTheBallotThatRefusedIt) {
   OneNode node;
   const Ballot first = node.Campaign();
   node.Hear(2, paxos::Refuse{BallotOf(90, 2)});
-  EXPECT_EQ(node->Report().role, "follower");
+  EXPECT_EQ(node->Report().role, api::NodeRole::kFollower);
   node.Forget();
   EXPECT_EQ(node.Campaign().round, 91U);
   EXPECT_GT(91U, first.round);
@@ -258,7 +258,7 @@ TEST(ReplicaTest, BlockOneNamesAllWhenAllAreThere) {
   node.Pass(100'000);
   ASSERT_TRUE(node->leading());
   EXPECT_EQ(node.Tip(), 0U);
-  EXPECT_EQ(node->Report().role, "forming");
+  EXPECT_EQ(node->Report().role, api::NodeRole::kForming);
   EXPECT_NE(node->Report().words.find("waits for node 3"), std::string::npos);
   node.Peer(3).heard = 1U << 1;
   for (const NodeId peer : {2U, 3U}) {
@@ -279,7 +279,7 @@ TEST(ReplicaTest, WhoHasBlockOneAndDoesNotKnowItAsDecidedIsNotForming) {
   OneNode node({.chain = paxos::Chain(1), .decided = 0, .ballot = paxos::BallotOf(1, 3)});
   node.Peer(3).heard = 0;
   node.Pass(20'000);
-  EXPECT_EQ(node->Report().role, "follower");
+  EXPECT_EQ(node->Report().role, api::NodeRole::kFollower);
   const std::string words = node->Report().words;
   EXPECT_EQ(words.find("forming"), std::string::npos) << words;
   EXPECT_NE(words.find("does not hear node 3"), std::string::npos) << words;
@@ -304,7 +304,7 @@ TEST(ReplicaTest, SaysWhoLeads) {
   OneNode node;
   const Ballot ballot = node.Follow(3);
   const api::ReplicaStatus status = node->Report();
-  EXPECT_EQ(status.role, "follower");
+  EXPECT_EQ(status.role, api::NodeRole::kFollower);
   EXPECT_EQ(status.leader, 3U);
   EXPECT_EQ(status.ballot, ballot);
   EXPECT_TRUE(status.quorum);

@@ -82,7 +82,7 @@ TEST_F(StopsTest, APausedNodeKeepsItsCallsForLaterButHearsOfTheEnd) {
   client::ClientLink& client = *link.value();
   ASSERT_TRUE(client.Send({7, api::Write{testing::PutRequest(1, "key", "value")}}).ok());
   const auto status = std::get<api::StatusReport>(nodes_->Call(1, api::StatusCall{}));
-  EXPECT_EQ(status.replica.role, "paused");
+  EXPECT_EQ(status.replica.role, api::NodeRole::kPaused);
   EXPECT_FALSE(client.Receive(0).has_value());
   ASSERT_TRUE(std::holds_alternative<api::FaultDone>(
       nodes_->Call(1, api::FaultCall{Kind::kResume, 0, 0, 0})));

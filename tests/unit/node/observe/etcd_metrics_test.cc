@@ -13,7 +13,7 @@ class EtcdMetricsTest : public ::testing::Test {
 
   EtcdMetricsTest() {
     report_.replica.node = 1;
-    report_.links = {{2, "up"}, {3, "silent"}};
+    report_.links = {{2, api::LinkState::kUp}, {3, api::LinkState::kSilent}};
     report_.disk = {.ledger = 9 * kGiB, .state = kGiB, .total = 10 * kGiB, .live = kGiB};
   }
   /// -1 if there is no such series.

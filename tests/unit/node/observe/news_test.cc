@@ -10,7 +10,7 @@ class NewsTest : public ::testing::Test {
  protected:
   NewsTest() {
     status_.node = 2;
-    status_.role = "follower";
+    status_.role = api::NodeRole::kFollower;
     status_.heard = 3;
     who_ = confirmed_ = {{1, 11}, {2, 12}, {3, 13}};
   }
@@ -34,7 +34,7 @@ class NewsTest : public ::testing::Test {
   }
   void Lead(Ballot ballot) {
     lead_ = {ballot, {1, 2}, 1, 8, 8};
-    status_.role = "leader";
+    status_.role = api::NodeRole::kLeader;
     status_.promised = ballot;
     status_.leader = 2;
   }
@@ -131,7 +131,7 @@ TEST_F(NewsTest, ALeaderSaysWithWhosePromisesItLeadsAndWhatItAdopted) {
 TEST_F(NewsTest, ALeaderThatLosesItsMajoritySaysSoOnce) {
   Lead({4, 2, 12});
   (void)At(kSecond);
-  status_.role = "follower";
+  status_.role = api::NodeRole::kFollower;
   status_.heard = 1;
   status_.missing = {1, 3};
   EXPECT_EQ(At(2 * kSecond),
@@ -143,7 +143,7 @@ TEST_F(NewsTest, ALeaderThatLosesItsMajoritySaysSoOnce) {
 TEST_F(NewsTest, ADeposedLeaderNamesTheHigherBallot) {
   Lead({4, 2, 12});
   (void)At(kSecond);
-  status_.role = "follower";
+  status_.role = api::NodeRole::kFollower;
   status_.promised = {5, 3, 13};
   EXPECT_EQ(At(2 * kSecond), "no longer leads in ballot 4.2: ballot 5.3 is higher|");
 }

@@ -67,7 +67,7 @@ TEST(Era, AReplicaHasItRecordedOnceAndThenRefusesTheOldOne) {
   Inbound old = BeatOfEra({}, 20, true);
   old.from = 3;
   node->Step(old);
-  EXPECT_STREQ(node->fencing().LinkTo(3), "other era");
+  EXPECT_EQ(node->fencing().LinkTo(3), api::LinkState::kOtherEra);
   EXPECT_EQ(node->Report().goal, 9U);
   EXPECT_EQ(node.TakeEffects().era, std::nullopt);
 }

@@ -75,7 +75,7 @@ TEST(ContactsTest, ANodeThatItsTableLacksTalksToItsFileAndIsNotRemoved) {
   EXPECT_EQ(IdsToDial(node), (std::vector<NodeId>{1, 2, 3, 4}));
   node.Pass(2 * kSecond);
   EXPECT_TRUE(node.Said<paxos::Prepare>().empty());
-  EXPECT_EQ(node->Report().role, "learner");
+  EXPECT_EQ(node->Report().role, api::NodeRole::kLearner);
   // R12: it may have a vote that it does not know of.
   node.Hear(2, paxos::Prepare{BallotOf(9, 2), 1, BallotOf(5, 3), 1});
   node.Turns();
@@ -93,7 +93,7 @@ TEST(ContactsTest, ARemovedNodeSaysSoSendsClientsOnAndNeverStands) {
             std::string::npos);
   node.Pass(2 * kSecond);
   EXPECT_TRUE(node.Said<paxos::Prepare>().empty());
-  EXPECT_EQ(node->Report().role, "removed");
+  EXPECT_EQ(node->Report().role, api::NodeRole::kRemoved);
 }
 
 TEST(ContactsTest, ARemovalIsDoneOnlyAfterItsLastRecordOrItsNotice) {

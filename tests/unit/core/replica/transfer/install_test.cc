@@ -334,13 +334,13 @@ TEST_F(InstallTest, ACandidateGivesWayIfItMustInstall) {
   OneNode node(UpTo(3, 3));
   const Ballot ballot = node.Campaign();
   node.Hear(2, paxos::Promise{ballot, BallotOf(5, 3), 30, 30, {}, chain_[30]->hash, 10});
-  EXPECT_EQ(node->Report().role, "follower");
+  EXPECT_EQ(node->Report().role, api::NodeRole::kFollower);
 }
 
 TEST_F(InstallTest, ABaseOnAnotherChainShowsAFork) {
   OneNode node(UpTo(10, 10));
   node.Hear(2, Base{10, chain_[9]->hash, file_.base.digest, kSecondVersion});
-  EXPECT_STREQ(node->fencing().LinkTo(2), "forked");
+  EXPECT_EQ(node->fencing().LinkTo(2), api::LinkState::kForked);
 }
 
 }  // namespace

@@ -189,7 +189,7 @@ TEST_F(ServicesTest, ProbesNameTheirChecks) {
     EXPECT_EQ(Get(path), "404 Not Found\n") << path;
   }
   api::StatusReport report = testing::MemoryNode::ReportForTests();
-  report.replica.role = "learner";
+  report.replica.role = api::NodeRole::kLearner;
   report.replica.words = "it joins";
   Report(report);
   EXPECT_EQ(Get("/readyz/non_learner"), "503 [-]non_learner failed: the node has no vote\n");

@@ -28,7 +28,7 @@ using testing::Post;
 
 api::StatusReport Ready() {
   api::StatusReport report;
-  report.replica.role = "follower";
+  report.replica.role = api::NodeRole::kFollower;
   report.replica.leader = 2;
   report.replica.quorum = true;
   report.replica.words = "node 2 leads";
