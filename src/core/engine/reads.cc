@@ -20,6 +20,8 @@ constexpr std::size_t kMaxDeclined = 64;
 
 bool IsOneKey(const api::RangeCall& range) { return range.to == api::KeyAfter(range.from); }
 
+bool IsPage(const api::RangeCall& range) { return range.goes_on || range.counts_rest; }
+
 }  // namespace
 
 std::size_t Reads::Serve(InboundCall& call, NodeId leader, const TimeIsUp& time_is_up) {
@@ -40,18 +42,17 @@ std::size_t Reads::Serve(InboundCall& call, NodeId leader, const TimeIsUp& time_
   }
   const VisibleRange visible(call);
   const api::RangeCall& range = visible.range();
-  // Only the index has the times and authors of replaced values. A list that did not begin in this node's
-  // index can continue without them.
-  const bool continues_here = range.goes_on && !index_->HasReached(range.revision);
-  const bool may_rewind = !call.needs_authors || continues_here;
+  // Only the index has the times and authors of replaced values. A list that did not begin in this
+  // node's index can continue without them.
+  const bool needs_index =
+      call.needs_authors && (!range.goes_on || index_->HasReached(range.revision));
   const kv::PartLimits limits = replies_->LimitsFor(call);
   const auto read = [&](const api::RangeCall& some) -> Result<api::RangePart> {
-    if (auto recent = ReadRecent(some, may_rewind, limits)) {
-      return *std::move(recent);
+    auto part = needs_index ? ReadPresentOrSnapshot(some, limits) : ReadRecent(some, limits);
+    if (part) {
+      return *std::move(part);
     }
-    return counts_.Read(some, some.revision, [&](const api::RangeCall& one) {
-      return index_->Read(one, env_->sizes.part, time_is_up);
-    });
+    return ReadIndex(some, time_is_up);
   };
   Result<api::RangePart> part =
       range.keys.empty() ? read(range) : kv::ReadKeys(range, limits, read, time_is_up);
@@ -65,56 +66,83 @@ std::size_t Reads::ServeTransaction(InboundCall& call, NodeId leader) {
   answer.leader = leader;
   env_->clients->Reply(call.address, std::move(answer));
   if (RangeOf(call).goes_on && is_cut) {
-    // An empty read keeps this state, from which the caller reads the missing entries.
-    (void)ReadPresent({.from = "-", .to = "-", .goes_on = true}, {});
+    PinPresent(/*is_spare=*/true);  // The caller reads the missing entries from this state.
   }
   return kMaxTxnResultBytes;
 }
 
-std::optional<api::RangePart> Reads::ReadRecent(const api::RangeCall& range, bool may_rewind,
+std::optional<api::RangePart> Reads::ReadRecent(const api::RangeCall& range,
                                                 const kv::PartLimits& limits) {
-  const kv::StateMachine& machine = *env_->machine;
-  CAIRN_CHECK(!machine.paused(), "no read sees a half-applied block");
-  const bool is_at = range.view == api::View::kAt;
-  if (range.view == api::View::kPresent || (is_at && range.revision == machine.revision())) {
+  auto part = ReadPresentOrSnapshot(range, limits);
+  return part ? std::move(part) : ReadUndoLog(range, limits);
+}
+
+std::optional<api::RangePart> Reads::ReadPresentOrSnapshot(const api::RangeCall& range,
+                                                           const kv::PartLimits& limits) {
+  CAIRN_CHECK(!env_->machine->paused(), "no read sees a half-applied block");
+  if (range.view == api::View::kPresent ||
+      (range.view == api::View::kAt && range.revision == env_->machine->revision())) {
     return ReadPresent(range, limits);
   }
-  if (!is_at || range.revision > machine.revision() ||
-      !kv::CheckReadable(machine, env_->storage->Base(), range).ok()) {
-    return std::nullopt;
-  }
-  may_rewind = may_rewind && range.lease == 0;
-  const bool is_page = range.goes_on || range.counts_rest;
-  Snapshots::Snapshot* kept = is_page ? snapshots_.Find(range.revision) : nullptr;
-  if (kept == nullptr && may_rewind && IsOneKey(range)) {
-    return RewindKey(range, limits);
-  }
-  if (kept == nullptr && may_rewind && is_page) {
-    kept = snapshots_.Keep(range.revision);
-  }
-  if (kept == nullptr || (kept->rewound != nullptr && range.lease != 0)) {
-    return std::nullopt;
-  }
-  api::RangePart part =
-      ReadTable(kept->rewound != nullptr ? *kept->rewound : *kept->state, range, limits);
-  kept->last_read = env_->clock->Now();
-  kept->is_spare = part.next.empty();
-  return part;
+  return IsPage(range) && IsReadablePast(range)
+             ? ReadSnapshot(snapshots_.Find(range.revision), range, limits)
+             : std::nullopt;
+}
+
+bool Reads::IsReadablePast(const api::RangeCall& range) const {
+  return range.view == api::View::kAt && range.revision < env_->machine->revision() &&
+         kv::CheckReadable(*env_->machine, env_->storage->Base(), range).ok();
 }
 
 api::RangePart Reads::ReadPresent(const api::RangeCall& range, const kv::PartLimits& limits) {
   const kv::StateMachine& machine = *env_->machine;
   const auto read = [&](const api::RangeCall& one) { return kv::ReadRange(machine, one, limits); };
   api::RangePart part = counts_.Read(range, machine.revision(), read).value();
-  Snapshots::Snapshot* kept = snapshots_.Find(machine.revision());
-  if (kept == nullptr && (!part.next.empty() || range.goes_on)) {
-    kept = snapshots_.Keep(machine.revision());
-  }
-  if (kept != nullptr) {
-    kept->last_read = env_->clock->Now();
-    kept->is_spare = part.next.empty();
+  if (!part.next.empty() || range.goes_on || snapshots_.Find(machine.revision()) != nullptr) {
+    PinPresent(/*is_spare=*/part.next.empty());
   }
   return part;
+}
+
+void Reads::PinPresent(bool is_spare) {
+  const Revision revision = env_->machine->revision();
+  Snapshots::Snapshot* snapshot = snapshots_.Find(revision);
+  snapshot = snapshot != nullptr ? snapshot : snapshots_.Keep(revision);
+  if (snapshot != nullptr) {
+    snapshot->last_read = env_->clock->Now();
+    snapshot->is_spare = is_spare;
+  }
+}
+
+std::optional<api::RangePart> Reads::ReadSnapshot(Snapshots::Snapshot* snapshot,
+                                                  const api::RangeCall& range,
+                                                  const kv::PartLimits& limits) {
+  if (snapshot == nullptr || (snapshot->rewound != nullptr && range.lease != 0)) {
+    return std::nullopt;
+  }
+  api::RangePart part = ReadTable(
+      snapshot->rewound != nullptr ? *snapshot->rewound : *snapshot->state, range, limits);
+  snapshot->last_read = env_->clock->Now();
+  snapshot->is_spare = part.next.empty();
+  return part;
+}
+
+std::optional<api::RangePart> Reads::ReadUndoLog(const api::RangeCall& range,
+                                                 const kv::PartLimits& limits) {
+  if (range.lease != 0 || !IsReadablePast(range)) {
+    return std::nullopt;
+  }
+  if (IsOneKey(range)) {
+    return RewindKey(range, limits);
+  }
+  return IsPage(range) ? ReadSnapshot(snapshots_.Keep(range.revision), range, limits)
+                       : std::nullopt;
+}
+
+Result<api::RangePart> Reads::ReadIndex(const api::RangeCall& range, const TimeIsUp& time_is_up) {
+  return counts_.Read(range, range.revision, [&](const api::RangeCall& one) {
+    return index_->Read(one, env_->sizes.part, time_is_up);
+  });
 }
 
 api::RangePart Reads::ReadTable(const kv::TableView& table, const api::RangeCall& range,
@@ -147,7 +175,7 @@ replica::StatementSources Reads::ForStatements(const TimeIsUp& time_is_up) {
   sources.recent = [this](api::RangeCall range) {
     // The next statement may continue a range. The caller has checked for compactions.
     range.goes_on = !IsOneKey(range) || range.revision < env_->machine->revision();
-    auto part = ReadRecent(range, /*may_rewind=*/true, env_->sizes.part);
+    auto part = ReadRecent(range, env_->sizes.part);
     if (auto* const kept = snapshots_.Find(range.revision); kept != nullptr && !kept->is_spare) {
       kept->timeout = kProofPartTime;
     }

@@ -50,12 +50,24 @@ class Reads {
   };
 
   std::size_t ServeTransaction(InboundCall& call, NodeId leader);
-  /// Chooses the source, and reads one part from it. Returns nothing if only the index has the revision.
-  [[nodiscard]] std::optional<api::RangePart> ReadRecent(const api::RangeCall& range,
-                                                         bool may_rewind,
-                                                         const kv::PartLimits& limits);
-  [[nodiscard]] api::RangePart ReadPresent(const api::RangeCall& range,
+  // Each Read function reads one part from its source, or returns nothing if the source lacks it.
+  /// Tries every source but the index, the cheapest first.
+  std::optional<api::RangePart> ReadRecent(const api::RangeCall& range,
                                            const kv::PartLimits& limits);
+  std::optional<api::RangePart> ReadPresentOrSnapshot(const api::RangeCall& range,
+                                                      const kv::PartLimits& limits);
+  api::RangePart ReadPresent(const api::RangeCall& range, const kv::PartLimits& limits);
+  /// `snapshot` may be null.
+  std::optional<api::RangePart> ReadSnapshot(Snapshots::Snapshot* snapshot,
+                                             const api::RangeCall& range,
+                                             const kv::PartLimits& limits);
+  /// Requires: ReadPresentOrSnapshot has returned nothing.
+  std::optional<api::RangePart> ReadUndoLog(const api::RangeCall& range,
+                                            const kv::PartLimits& limits);
+  Result<api::RangePart> ReadIndex(const api::RangeCall& range, const TimeIsUp& time_is_up);
+  [[nodiscard]] bool IsReadablePast(const api::RangeCall& range) const;
+  /// Keeps a snapshot of the present state for later pages, if the cache has space.
+  void PinPresent(bool is_spare);
   [[nodiscard]] api::RangePart ReadTable(const kv::TableView& table, const api::RangeCall& range,
                                          const kv::PartLimits& limits);
   [[nodiscard]] std::optional<api::RangePart> RewindKey(const api::RangeCall& range,
