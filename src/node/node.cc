@@ -1,11 +1,9 @@
 #include "node/node.h"
 
-#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <array>
-#include <string_view>
 #include <utility>
 
 #include "base/common/fatal.h"
@@ -19,7 +17,6 @@
 #include "core/replica/lane.h"
 #include "node/http.h"
 #include "node/joined_key.h"
-#include "node/observe/traffic_metrics.h"
 #include "node/observe/unheeded.h"
 
 namespace cairn::node {
@@ -35,11 +32,6 @@ constexpr Micros kLongestDelay = 50'000;
 // A turn takes all waiting messages before one commit; this limits it under a flood.
 constexpr int kMessagesATurn = 4096;
 constexpr int kTurnsInARow = 16;
-constexpr Micros kLongTurn = 20'000;
-/// Blocks that the history takes in a moment.
-constexpr Slot kShortWork = 10'000;
-/// Prometheus asks every few seconds at most.
-constexpr Micros kMeasureEvery = kSecond;
 
 }  // namespace
 
@@ -75,60 +67,26 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
            std::shared_ptr<CertificateWatch> certificates, const Surroundings& surroundings)
     : self_(self),
       memory_(memory),
-      changed_(surroundings.changed),
       metrics_(std::move(metrics)),
       of_etcd_(std::move(of_etcd)),
-      certificates_(std::move(certificates)),
       peers_(std::move(peers)),
       door_(std::move(door)),
       last_turn_(system::MonotonicNow()),
       replica_now_(last_turn_),
       replica_(ReplicaOptions(cluster, *memory, surroundings), memory->recovered,
                memory->machine.get(), last_turn_),
-      trace_(
-          &replica_, memory, [this](NodeId node) { return peers_->IsCut(node); },
-          [this] { return Report(); }, last_turn_),
-      news_([](const std::string& line) { spdlog::info(line); }),
-      member_news_([](const std::string& line) { spdlog::info(line); }),
-      settings_(cluster, memory, peers_.get(), door_.get(), &replica_, certificates_.get()),
-      memory_watch_(&replica_, memory, /*keeps_reserve=*/!surroundings.crash_test_ports),
+      trace_(&replica_, memory, std::bind_front(&net::PeerNetwork::IsCut, peers_.get()),
+             std::bind_front(&Node::Report, this), last_turn_),
+      settings_(cluster, memory, peers_.get(), door_.get(), &replica_, certificates.get()),
+      monitors_(&replica_, memory, peers_.get(), &settings_, std::move(certificates),
+                /*keeps_reserve=*/!surroundings.crash_test_ports),
       signer_(&replica_, memory),
       checkpointer_(&replica_.transfer(), memory, metrics_.get(),
-                    {surroundings.archive, [this](const auto& wait) { driver_.WhileBeating(wait); },
+                    {surroundings.archive, std::bind_front(&Driver::WhileBeating, &driver_),
                      [this] { return replica_.Report().full; }}),
-      service_(door_.get(), &replica_, memory, &trace_, cluster.name,
-               {.report = [this] { return Report(); },
-                .fault = [this](const api::FaultCall& call) { return DoFault(call); },
-                .reload = [this] { return Reload(); },
-                .answered = [this](Asked what, Code code,
-                                   Micros took) { metrics_->Answered(what, code, took); }}),
-      driver_(
-          &replica_, memory->ledger.get(), peers_.get(), door_.get(),
-          {.on_answer =
-               [this](replica::LocalAnswer&& answer) { service_.Answer(std::move(answer)); },
-           .on_send = [this](const auto& messages) { trace_.Sends(messages); },
-           .on_commit =
-               [this](const replica::LedgerWrite& write, Micros took) {
-                 memory_watch_.NoteSync(took);
-                 trace_.Synced(write, took);
-                 metrics_->Synced(took);
-                 for (const BlockPtr& block : write.blocks) {
-                   memory_watch_.disk().NoteInflow(block->encoded.size());
-                   metrics_->Stored(block->requests.size(), block->encoded.size());
-                 }
-               },
-           .on_history = [this](const replica::Effects& effects) { return signer_.Work(effects); },
-           .on_files =
-               [this](auto* effects) {
-                 if (effects->hash_state) {
-                   memory_watch_.state().BeginHashing();
-                 }
-                 return checkpointer_.Work(effects);
-               },
-           .on_damage =
-               [this](const Status& problem) { memory_watch_.OnBadRead(problem, last_turn_); },
-           .on_apply = [this] { CheckClusterKey(); },
-           .on_applied = [this](Micros took) { of_etcd_->Applied(took); }}) {
+      service_(door_.get(), &replica_, memory, &trace_, cluster.name, ServiceHooks()),
+      driver_(&replica_, memory->ledger.get(), peers_.get(), door_.get(), DriverHooks()),
+      events_(&replica_, memory, surroundings.changed, began_) {
   if (cluster.allow_faults && cluster.Find(self)->http_port != 0) {
     trace_.RecordForPage();
   }
@@ -138,6 +96,42 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
   memory->recovered.blocks.clear();
   peers_->SetEra(replica_.fencing().era());
   LearnIdentity();
+}
+
+Service::Hooks Node::ServiceHooks() {
+  return {.report = std::bind_front(&Node::Report, this),
+          .fault = std::bind_front(&FaultCommands::Run, &faults_),
+          .reload = std::bind_front(&Node::Reload, this),
+          .answered = std::bind_front(&Metrics::Answered, metrics_.get())};
+}
+
+Driver::Hooks Node::DriverHooks() {
+  return {.on_answer = std::bind_front(&Service::Answer, &service_),
+          .on_send = std::bind_front(&Trace::Sends, &trace_),
+          .on_commit = std::bind_front(&Node::OnCommit, this),
+          .on_history = std::bind_front(&HeadSigner::Work, &signer_),
+          .on_files = std::bind_front(&Node::OnFileEffects, this),
+          .on_damage =
+              [this](const Status& problem) { monitors_.storage().OnBadRead(problem, last_turn_); },
+          .on_apply = std::bind_front(&Node::CheckClusterKey, this),
+          .on_applied = std::bind_front(&EtcdMetrics::Applied, of_etcd_.get())};
+}
+
+void Node::OnCommit(const replica::LedgerWrite& write, Micros took) {
+  monitors_.storage().NoteSync(took);
+  trace_.Synced(write, took);
+  metrics_->Synced(took);
+  for (const BlockPtr& block : write.blocks) {
+    monitors_.storage().disk().NoteInflow(block->encoded.size());
+    metrics_->Stored(block->requests.size(), block->encoded.size());
+  }
+}
+
+std::vector<replica::Outbound> Node::OnFileEffects(replica::Effects* effects) {
+  if (effects->hash_state) {
+    monitors_.storage().state().BeginHashing();
+  }
+  return checkpointer_.Work(effects);
 }
 
 int Node::WaitMs() const {
@@ -150,7 +144,7 @@ int Node::WaitMs() const {
     return kShortWaitMs;
   }
   if (!replica_.IsIdle() || replica_.leaving() || service_.AwaitsTicks() ||
-      checkpointer_.AwaitsTicks() || memory_watch_.state().AwaitsTicks() ||
+      checkpointer_.AwaitsTicks() || monitors_.storage().state().AwaitsTicks() ||
       driver_.stops().late()) {
     return kWaitMs;
   }
@@ -160,7 +154,7 @@ int Node::WaitMs() const {
 
 bool Node::RunOnce(const std::vector<int>& fds) {
   if (driver_.stops().wipe()) {
-    memory_watch_.Wipe();
+    monitors_.storage().Wipe();
   }
   if (must_restart()) {
     return false;
@@ -180,20 +174,7 @@ bool Node::RunOnce(const std::vector<int>& fds) {
   // A tick hands waiting requests to a new leader.
   const NodeId leader = replica_.LeaderHint();
   if (std::exchange(ticked_leader_, leader) != leader || replica_now_ - last_tick_ >= kTickEvery) {
-    last_tick_ = replica_now_;
-    replica_.SetFlushBehind(ledger().IsFlushBehind());
-    for (const auto& [peer, at] : peers_->SlowSenders(replica_now_)) {
-      replica_.transfer().NoteArriving(peer, at);
-    }
-    replica_.Tick(replica_now_, system::WallNow());
-    SayWhatChanged();
-    SayWhoIsSilent();
-    LearnIdentity();
-    TellOfStrangers(&replica_, peers_.get());
-    replica_.transfer().HoldBase(service_.backups().HoldsTheBase(last_turn_));
-    const engine::IndexKeeper& index = service_.calls().index();
-    checkpointer_.Poll(last_turn_, index.IsReclaiming(), index.HighestBase());
-    memory_watch_.Look(last_turn_, driver_.stops().full_disk(), checkpointer_.RoomToKeep());
+    Tick();
     if (must_restart()) {
       return called;  // the memory was given up: write and send nothing on its behalf
     }
@@ -203,12 +184,12 @@ bool Node::RunOnce(const std::vector<int>& fds) {
   do {
     driver_.Turn();
     if (has_new_base()) {
-      memory_watch_.OnNewBase();
+      monitors_.storage().OnNewBase();
       return called;  // The state may name blocks that are gone now, so nothing may read it.
     }
     if (const auto& reason = replica_.exit_reason();
         reason && reason->kind == replica::ExitReason::Kind::kWrongState) {
-      memory_watch_.OnWrongState(reason->slot);
+      monitors_.storage().OnWrongState(reason->slot);
       return called;
     }
     settings_.FollowMembers();
@@ -223,6 +204,34 @@ bool Node::RunOnce(const std::vector<int>& fds) {
   longest_turn_ = std::max(longest_turn_, took);
   metrics_->Turned(took);
   return called;
+}
+
+void Node::Tick() {
+  last_tick_ = replica_now_;
+  replica_.SetFlushBehind(ledger().IsFlushBehind());
+  for (const auto& [peer, at] : peers_->SlowSenders(replica_now_)) {
+    replica_.transfer().NoteArriving(peer, at);
+  }
+  replica_.Tick(replica_now_, system::WallNow());
+  if (peers_->TakeReplaced()) {
+    replica_.fencing().NoteReplaced();
+  }
+  if (const Slot removed = peers_->TakeRemoved(); removed != 0) {
+    replica_.NoteRemoved(removed);
+    dismissed_at_ = removed;
+  }
+  const api::ReplicaStatus status = replica_.Report();
+  events_.Poll(status, replica_now_);
+  monitors_.PollClock(status, last_turn_);
+  signer_.SayWhoIsTheCluster();
+  Measure(status);
+  monitors_.PollLinks(formed_.has_value(), faults_.left_out(), replica_now_);
+  LearnIdentity();
+  TellOfStrangers(&replica_, peers_.get());
+  replica_.transfer().HoldBase(service_.backups().HoldsTheBase(last_turn_));
+  const engine::IndexKeeper& index = service_.calls().index();
+  checkpointer_.Poll(last_turn_, index.IsReclaiming(), index.HighestBase());
+  monitors_.storage().Look(last_turn_, driver_.stops().full_disk(), checkpointer_.RoomToKeep());
 }
 
 bool Node::ListenOnly(const std::vector<int>& fds) {
@@ -252,212 +261,13 @@ void Node::TakeMessages(Micros began) {
     bytes += replica::SizeOf(message->message);
     replica_.Step(*message);
     trace_.Took(*message);
-    recovery_.NoteMessage(*message);
+    events_.OnMessage(*message);
     if (const auto* const beat = std::get_if<paxos::Heartbeat>(&message->message)) {
       of_etcd_->Heard(message->from, *beat, began_, replica_now_);
     }
   }
   service_.TakeCalls(kMessagesATurn,
                      [&] { return time_is_up(engine::kPeersTime + engine::kClientsTime); });
-}
-
-Result<std::string> Node::DoFault(const api::FaultCall& call) {
-  using Kind = api::FaultCall::Kind;
-  if (call.kind > Kind::kFailProcess) {
-    return Stop(call);
-  }
-  if (call.kind != Kind::kFailProcess) {
-    return ChangeLink(call.kind == Kind::kFailLink, call.a, call.b);
-  }
-  const Status failed = FailProcess();
-  return failed.ok() ? Result<std::string>("") : failed;
-}
-
-api::StatusReport Node::Report() const {
-  api::StatusReport report;
-  report.replica = replica_.Report();
-  service_.backups().Describe(&report);
-  report.incarnation = memory_->directory.identity().incarnation;
-  report.formed = formed_;
-  report.era = replica_.fencing().era();
-  report.cluster_key = replica_.heads().origin();
-  report.signers = machine().signers().signers;
-  report.members = replica_.ReportMembers();
-  // The members send their notice only once the change is done, and no longer the block that says so.
-  if (dismissed_at_ != 0 && dismissed_at_ == report.replica.removed) {
-    report.members.table.open = false;
-    report.members.waits.clear();
-  }
-  settings_.Describe(&report);
-  for (const Member& peer : replica_.contacts().peers) {
-    // A node without a vote also dials nodes of its file that are no members.
-    if (replica_.members().Find(peer.id) != nullptr || replica_.Hears(peer.id)) {
-      report.links.push_back({peer.id, peers_->IsCut(peer.id)
-                                           ? api::LinkState::kCut
-                                           : replica_.fencing().LinkTo(peer.id)});
-    }
-  }
-  report.dropped = peers_->dropped() + door_->dropped();
-  report.verified = memory_watch_.scrub().verified();
-  report.sessions = machine().session_count();
-  report.longest_turn = longest_turn_;
-  AddNotes(&report);
-  checkpointer_.Describe(&report);
-  memory_watch_.state().Describe(&report);
-  if (driver_.stops().paused()) {
-    // What the node knew when it was paused no longer describes the cluster.
-    report.replica.role = api::NodeRole::kPaused;
-    report.replica.quorum = false;
-    report.replica.leader = 0;
-    report.replica.words = "node " + std::to_string(self_) + " is paused";
-  }
-  return report;
-}
-
-Status Node::FaultsAllowed() const {
-  return cluster().allow_faults
-             ? Status::Ok()
-             : Status::Denied(
-                   "faults are not allowed in this cluster: set allow_faults = true in " +
-                   cluster().path + " and start the nodes again");
-}
-
-bool Node::HasPeer(NodeId node) const { return std::ranges::count(peers_->peers(), node) > 0; }
-
-Result<std::string> Node::ChangeLink(bool cut, NodeId a, NodeId b) {
-  CAIRN_RETURN_IF_ERROR(FaultsAllowed());
-  const NodeId peer = a == self_ ? b : a;
-  if ((a != self_ && b != self_) || !HasPeer(peer)) {
-    return Status::Usage("a link connects two different nodes of the cluster, and this is node " +
-                         std::to_string(self_) +
-                         ": give the command to one of the two, for example " +
-                         (cut ? "failLink(" : "fixLink(") + std::to_string(self_) + "," +
-                         std::to_string(self_ == 1 ? 2 : 1) + ")");
-  }
-  const std::string link =
-      "the link between node " + std::to_string(self_) + " and node " + std::to_string(peer);
-  const system::LogPeer about{peer};
-  if (cut) {
-    peers_->FailLink(peer);
-    trace_.StateChanged();
-    spdlog::warn("{} is cut, in both directions", link);
-    return link + " is cut, in both directions";
-  }
-  peers_->FixLink(peer);
-  trace_.StateChanged();
-  spdlog::warn("{} is restored", link);
-  return link + " is restored";
-}
-
-Status Node::FailProcess() {
-  CAIRN_RETURN_IF_ERROR(FaultsAllowed());
-  driver_.stops().Kill("failProcess");
-  return Status::Ok();
-}
-
-Result<std::string> Node::Stop(const api::FaultCall& call) {
-  CAIRN_RETURN_IF_ERROR(FaultsAllowed());
-  Result<std::string> done = driver_.stops().Do(call);
-  CAIRN_RETURN_IF_ERROR(done.status());
-  trace_.StateChanged();
-  std::string words = "node " + std::to_string(self_) + ": " + done.value();
-  const system::LogPeer about{call.kind != api::FaultCall::Kind::kDelay ? 0
-                              : call.b != 0                             ? call.b
-                                            : OnlyNode(peers_->peers())};
-  spdlog::warn("injected fault: {}", done.value());
-  return words;
-}
-
-std::string Node::Reconnect(const std::vector<NodeId>& leave_out) {
-  peers_->Reconnect(leave_out);
-  left_out_ = leave_out;
-  std::vector<NodeId> reached;
-  std::vector<NodeId> cut;
-  for (const NodeId node : peers_->peers()) {
-    if (std::ranges::find(leave_out, node) != leave_out.end()) {
-      continue;
-    }
-    reached.push_back(node);
-    if (peers_->IsCut(node)) {
-      cut.push_back(node);
-    }
-  }
-  std::string done = reached.empty() ? "all connections are closed"
-                                     : "the connections to " + text::NodesText(reached) +
-                                           " were closed and are being opened again";
-  if (!leave_out.empty()) {
-    done += "; " + text::NodesText(leave_out) + (leave_out.size() == 1 ? " is" : " are") +
-            " left out: no messages go there or come from there until the next reconnect";
-  }
-  if (!cut.empty()) {
-    done += "; the " + std::string(cut.size() == 1 ? "link to " : "links to ") +
-            text::NodesText(cut) + (cut.size() == 1 ? " stays" : " stay") +
-            " cut until fixLink restores " + (cut.size() == 1 ? "it" : "them");
-  }
-  const system::LogPeer about{OnlyNode(reached), OnlyNode(leave_out), OnlyNode(cut)};
-  spdlog::info(done);
-  return done;
-}
-
-void Node::SayWhoIsSilent() {
-  const Members& members = replica_.members();
-  const bool is_member = replica_.removed() == 0 && members.Find(self_) != nullptr;
-  for (NodeId node = 1; node <= kMaxNodes; ++node) {
-    const bool expected = is_member && node != self_ && members.Find(node) != nullptr &&
-                          !peers_->IsCut(node) && std::ranges::count(left_out_, node) == 0;
-    const bool hears = expected && replica_.Hears(node);
-    const system::LogPeer about{node};
-    if (!expected || !formed_) {
-      watch_.Forget(node);
-    } else if (const auto news = watch_.Look(node, hears, replica_now_)) {
-      spdlog::warn(*news);
-    }
-    // A node that is heard and not heeded has a line of its own.
-    if (!expected || (!hears && replica_.fencing().LinkTo(node) != api::LinkState::kSilent)) {
-      one_way_.Forget(node);
-    } else if (one_way_.Look({node, hears, peers_->Reaches(node)}, replica_now_)) {
-      spdlog::warn(WordsOfOneWay(node));
-    }
-  }
-}
-
-std::string Node::WordsOfOneWay(NodeId node) const {
-  // An update needs a majority. The node that has moved can only tell whether it is recorded already.
-  const bool update_helps =
-      replica_.members().changed != 0 &&
-      (replica_.Hears(node) ? replica_.Report().quorum : settings_.runs_elsewhere());
-  return one_way_.Describe(node, peers_->AddressesOf(node), update_helps);
-}
-
-void Node::SayWhatChanged() {
-  if (peers_->TakeReplaced()) {
-    replica_.fencing().NoteReplaced();
-  }
-  if (const Slot removed = peers_->TakeRemoved(); removed != 0) {
-    replica_.NoteRemoved(removed);
-    dismissed_at_ = removed;
-  }
-  member_news_.Look(replica_.members());
-  api::ReplicaStatus status = replica_.Report();
-  changed_(status);
-  if (status.applied > 0 && std::exchange(version_, status.version) < status.version) {
-    spdlog::info("the cluster version is now {}", status.version);
-  }
-  const bool is_recovering = recovery_.is_running();
-  recovery_.Poll(status, replica_now_);
-  situation_news_.Log(status, is_recovering, replica_now_);
-  news_.Look({.status = status,
-              .leadership = replica_.leadership(),
-              .fetched = replica_.transfer().learner().fetched(),
-              .who = machine().incarnations(),
-              .confirmed = replica_.ConfirmedVoters(),
-              .is_recovering = is_recovering},
-             replica_now_);
-  if (const auto complaint = clock_.Complaint(status.ahead, status.skew, last_turn_)) {
-    spdlog::warn(*complaint);
-  }
-  signer_.SayWhoIsTheCluster();
-  Measure(status);
 }
 
 void Node::LearnIdentity() {
@@ -492,112 +302,6 @@ void Node::CheckClusterKey() {
     StopNow(same);
   }
   key_checked_ = true;
-}
-
-void Node::AddNotes(api::StatusReport* report) const {
-  driver_.stops().AddNotes(report);
-  std::vector<std::string>& notes = report->notes;
-  if (memory_watch_.scrub().passes() == 0) {
-    notes.push_back(fmt::format("verifies the blocks from before its start: {} of {}",
-                                memory_watch_.scrub().verified(), memory_watch_.scrub().all()));
-  }
-  if (const auto made = memory_->history->progress(); made.size + kShortWork < made.all) {
-    notes.push_back(
-        fmt::format("builds the history for proofs: {} of {} blocks", made.size, made.all));
-  }
-  signer_.ListNotes(report);
-  for (const NodeId node : one_way_.nodes()) {
-    notes.push_back(WordsOfOneWay(node));
-  }
-  if (std::string stuck = api::Describe(report->replica.stuck); !stuck.empty()) {
-    notes.push_back(std::move(stuck));
-  }
-  door_->ListOutages(&notes);
-  for (std::string& note : certificates_->Notes()) {
-    notes.push_back(std::move(note));
-  }
-  if (memory_watch_.slow_disk()) {
-    notes.push_back(*memory_watch_.slow_disk());
-  }
-  if (memory_watch_.unreadable()) {
-    notes.push_back(*memory_watch_.unreadable());
-  }
-  if (clock_.words()) {
-    notes.push_back(*clock_.words());
-  }
-  if (longest_turn_ > kLongTurn) {
-    notes.push_back(fmt::format(
-        "the longest turn of its loop took {} ms of processor time; the target is {} ms",
-        (longest_turn_ + 999) / 1000, kLongTurn / 1000));
-  }
-}
-
-void Node::Measure(const api::ReplicaStatus& status) {
-  if (const Ballot& ballot = replica_.leadership().ballot; ballot != won_) {
-    won_ = ballot;
-    metrics_->Add(Figure::kElectionsWon);
-  }
-  if (status.leader != 0 && status.leader != last_leader_) {
-    metrics_->Add(Figure::kLeaderChanges, last_leader_ == 0 ? 0 : 1);
-    last_leader_ = status.leader;
-  }
-  if (last_turn_ - measured_at_ < kMeasureEvery) {
-    return;
-  }
-  measured_at_ = last_turn_;
-  certificates_->Poll(metrics_.get());
-  const api::StatusReport report = Report();
-  metrics_->Set(report);
-  of_etcd_->Set(report, {.open_writes = service_.calls().CountOpenWrites(),
-                         .free = memory_watch_.disk().free_bytes(),
-                         .kept = checkpointer_.RoomToKeep(),
-                         .revision = machine().revision(),
-                         .compacted = machine().compacted(),
-                         .pruned = machine().retention().agreed.revision,
-                         .keys = checkpointer_.meter().keys()});
-  of_etcd_->Set(machine());
-  const auto set = [this](Figure figure, auto value) {
-    metrics_->Set(figure, static_cast<double>(value));
-  };
-  set(Figure::kRestoredBlocks, replica_.transfer().learner().restored());
-  set(Figure::kRevision, machine().revision());
-  set(Figure::kOpenRequests, service_.calls().open_requests());
-  set(Figure::kLeases, machine().leases().all().size());
-  set(Figure::kWatches, service_.calls().watches().size());
-  set(Figure::kWatchesBehind, service_.calls().watches().behind());
-  SetTrafficMetrics(peers_->traffic(), door_->traffic(), metrics_.get());
-  set(Figure::kDenied, service_.denied());
-  set(Figure::kDroppedFromPeers, peers_->dropped());
-  set(Figure::kDroppedFromClients, door_->dropped());
-  set(Figure::kUnsentToPeers, peers_->unsent());
-  set(Figure::kUnsentToClients, door_->unsent());
-  set(Figure::kDiskFree, memory_watch_.disk().free_bytes());
-  set(Figure::kLedgerLevelZero, memory_->ledger->LevelZeroTables());
-  set(Figure::kStateLevelZero, memory_->state->LevelZeroTables());
-  set(Figure::kVersionsLevelZero, service_.disk().IndexLevelZeroTables());
-  set(Figure::kClockSkew, static_cast<double>(status.skew) / kSecond);
-  set(Figure::kBackpressure, static_cast<double>(replica_.backpressure().total_wait()) / kSecond);
-  set(Figure::kProofsLost, replica_.heads().lost().has_value());
-  set(Figure::kProofMismatches, replica_.statements().mismatch_count());
-  set(Figure::kProofKeyChanges, replica_.heads().succession().KeyChanges());
-  if (const std::uint64_t passes = memory_watch_.scrub().passes(); passes != scrub_passes_) {
-    scrub_passes_ = passes;
-    set(Figure::kScrubPasses, passes);
-    set(Figure::kScrubTime, system::WallNow() / kSecond);
-  }
-  set(Figure::kScrubVerified, memory_watch_.scrub().verified());
-  set(Figure::kScrubBlocks, memory_watch_.scrub().all());
-  metrics_->Set(Figure::kLongestTurn, static_cast<double>(longest_turn_) * 1e-6);
-  for (const api::LinkStatus& link : report.links) {
-    of_etcd_->Set(link.peer, peers_->TrafficWith(link.peer));
-    const paxos::Heartbeat* const last = replica_.LastOf(link.peer);
-    const auto& fetched = replica_.transfer().learner().fetched();
-    metrics_->Set(link.peer,
-                  {.up = link.state == api::LinkState::kUp,
-                   .behind = status.decided - std::min(status.decided, last ? last->decided : 0),
-                   .round_trip = replica_.ToAndFrom(link.peer),
-                   .fetched = fetched.contains(link.peer) ? fetched.at(link.peer) : 0});
-  }
 }
 
 }  // namespace cairn::node

@@ -18,17 +18,12 @@
 #include "node/door/native/client_door.h"
 #include "node/driver.h"
 #include "node/durable_state.h"
+#include "node/faults/fault_commands.h"
 #include "node/head_signer.h"
-#include "node/health/clock_watch.h"
-#include "node/health/memory_watch.h"
-#include "node/health/one_way_watch.h"
-#include "node/health/peer_watch.h"
+#include "node/health/monitors.h"
 #include "node/http.h"
-#include "node/observe/member_news.h"
+#include "node/observe/event_log.h"
 #include "node/observe/metrics.h"
-#include "node/observe/news.h"
-#include "node/observe/recovery_report.h"
-#include "node/observe/situation_news.h"
 #include "node/observe/trace.h"
 #include "node/service/service.h"
 #include "node/settings.h"
@@ -49,7 +44,7 @@ class Node {
   /// Set once the node can't go on in this process: a sentence that says why. RunOnce then does
   /// nothing more; the next start knows what to do (restart.h).
   [[nodiscard]] const std::optional<std::string>& must_restart() const {
-    return memory_watch_.must_restart();
+    return monitors_.storage().must_restart();
   }
   /// Returns true if an injected fault has wiped the data directory.
   [[nodiscard]] bool is_wiped() const { return driver_.stops().wipe(); }
@@ -80,20 +75,8 @@ class Node {
   [[nodiscard]] const storage::Ledger& ledger() const { return *memory_->ledger; }
   [[nodiscard]] const config::Cluster& cluster() const { return settings_.cluster(); }
   [[nodiscard]] NodeId self() const { return self_; }
-  /// Whether this node dials that one.
-  [[nodiscard]] bool HasPeer(NodeId node) const;
   [[nodiscard]] Trace& trace() { return trace_; }
-  /// Cuts or mends the link between nodes a and b; this node must be one of them. Returns a
-  /// sentence that says what was done. Denied if the cluster file does not allow faults.
-  Result<std::string> ChangeLink(bool cut, NodeId a, NodeId b);
-  /// Kills this process. Returns only if faults are denied.
-  Status FailProcess();
-  /// Begins or ends a stop (stops.h). Returns a sentence that says what was done. Denied as above.
-  Result<std::string> Stop(const api::FaultCall& call);
-  /// Closes the connections to all nodes and opens them again, except to the nodes in `leave_out`:
-  /// until the next Reconnect, this node sends them nothing and takes nothing from them. Returns a
-  /// sentence that says what was done.
-  std::string Reconnect(const std::vector<NodeId>& leave_out);
+  [[nodiscard]] FaultCommands& faults() { return faults_; }
 
  private:
   Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
@@ -101,13 +84,19 @@ class Node {
        std::shared_ptr<Metrics> metrics, std::shared_ptr<EtcdMetrics> of_etcd,
        std::shared_ptr<CertificateWatch> certificates, const Surroundings& surroundings);
 
+  Service::Hooks ServiceHooks();
+  Driver::Hooks DriverHooks();
+  void OnCommit(const replica::LedgerWrite& write, Micros took);
+  std::vector<replica::Outbound> OnFileEffects(replica::Effects* effects);
+
   /// `began`: the turn, by the thread's clock.
   void TakeMessages(Micros began);
   /// How long the loop may wait for events, in milliseconds.
   [[nodiscard]] int WaitMs() const;
   /// Replaces a turn while the node is paused.
   bool ListenOnly(const std::vector<int>& fds);
-  void SayWhatChanged();
+  /// Runs the replica's timers, and polls the parts of the node.
+  void Tick();
   /// Once block 1 is durably known as decided, its hash identifies this cluster, on the wire and in
   /// the data directory. From then on the directory is that of a member.
   void LearnIdentity();
@@ -115,22 +104,13 @@ class Node {
   void CheckClusterKey();
   /// Once a tick: updates the metrics.
   void Measure(const api::ReplicaStatus& status);
-  void SayWhoIsSilent();
-  [[nodiscard]] std::string WordsOfOneWay(NodeId node) const;
   void AddNotes(api::StatusReport* report) const;
-  [[nodiscard]] Status FaultsAllowed() const;
-  Result<std::string> DoFault(const api::FaultCall& call);
 
   NodeId self_;
   DurableState* memory_;
-  std::function<void(const api::ReplicaStatus&)> changed_;
   std::shared_ptr<Metrics> metrics_;  // also that of the threads which render them
   std::shared_ptr<EtcdMetrics> of_etcd_;
-  std::shared_ptr<CertificateWatch> certificates_;  // shared with the threads of the HTTP ports
   Micros measured_at_ = 0;
-  std::uint64_t scrub_passes_ = 0;
-  Ballot won_;              // the last election that this node has won,
-  NodeId last_leader_ = 0;  // and the last leader that it followed, as measured
   std::unique_ptr<net::PeerNetwork> peers_;
   std::unique_ptr<door::Door> door_;
   Micros last_turn_;      // by the machine's clock
@@ -139,27 +119,20 @@ class Node {
   const Micros began_ = last_turn_;
   replica::Replica replica_;
   Trace trace_;
-  News news_;
-  MemberNews member_news_;
   std::optional<Hash> formed_;  // the hash of block 1, once it is decided
   Slot dismissed_at_ = 0;       // the slot of its removal, by the last notice of a member
-  ClusterVersion version_ = kNewestVersion;  // at the last poll with an applied block
   bool key_checked_ = false;
-  ClockWatch clock_;
-  PeerWatch watch_;
-  OneWayWatch one_way_{self_};
-  std::vector<NodeId> left_out_;  // at the last Reconnect
   Settings settings_;
-  MemoryWatch memory_watch_;
+  Monitors monitors_;
   HeadSigner signer_;
   Checkpointer checkpointer_;
   Service service_;
   Driver driver_;
+  FaultCommands faults_{self_, &settings_, peers_.get(), &driver_.stops(), &trace_};
+  EventLog events_;
   Departure departure_{&replica_, &service_};
   NodeId ticked_leader_ = 0;  // the leader at the last tick
   Micros longest_turn_ = 0;   // in processor time
-  SituationNews situation_news_;
-  RecoveryReport recovery_{&replica_, memory_, began_};
 };
 
 }  // namespace cairn::node

@@ -311,18 +311,18 @@ Page Console::ChangeLink(bool cut, const Arguments& arguments) {
                                 cut ? "failLink" : "fixLink", node_->self(),
                                 node_->self() == 1 ? 2 : 1));
   }
-  const auto done = node_->ChangeLink(cut, ends.value()[0], ends.value()[1]);
+  const auto done = node_->faults().ChangeLink(cut, ends.value()[0], ends.value()[1]);
   return Sentence(done.ok() ? done.value() : done.status().message());
 }
 
 Page Console::Stop(const StopVerb& verb, const Arguments& arguments) {
   const Result<api::FaultCall> call = ParseStop(verb, arguments);
-  const Result<std::string> done = call.ok() ? node_->Stop(call.value()) : call.status();
+  const Result<std::string> done = call.ok() ? node_->faults().Stop(call.value()) : call.status();
   return Sentence(done.ok() ? done.value() : done.status().message());
 }
 
 Page Console::FailProcess(const Arguments& /*arguments*/) {
-  return Sentence(node_->FailProcess().message());
+  return Sentence(node_->faults().FailProcess().message());
 }
 
 Page Console::Reconnect(const Arguments& arguments) {
@@ -331,11 +331,11 @@ Page Console::Reconnect(const Arguments& arguments) {
     return Sentence(leave_out.status().message());
   }
   for (const NodeId node : leave_out.value()) {
-    if (!node_->HasPeer(node)) {
+    if (!node_->faults().HasPeer(node)) {
       return Sentence(fmt::format("there is no other node {} in this cluster", node));
     }
   }
-  return Sentence(node_->Reconnect(leave_out.value()));
+  return Sentence(node_->faults().Reconnect(leave_out.value()));
 }
 
 Page Console::Trace(const Arguments& arguments) {

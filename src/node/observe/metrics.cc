@@ -247,6 +247,17 @@ double ProcessorSeconds() {
 Metrics::Metrics(std::string directory)
     : directory_(std::move(directory)), turned_at_(system::MonotonicNow()) {}
 
+void Metrics::CountElections(const Ballot& won, NodeId leader) {
+  if (won != won_) {
+    won_ = won;
+    Add(Figure::kElectionsWon);
+  }
+  if (leader != 0 && leader != last_leader_) {
+    Add(Figure::kLeaderChanges, last_leader_ == 0 ? 0 : 1);
+    last_leader_ = leader;
+  }
+}
+
 void Metrics::Turned(Micros took) {
   turns_.Note(took);
   turned_at_.store(system::MonotonicNow(), std::memory_order_relaxed);
@@ -254,45 +265,44 @@ void Metrics::Turned(Micros took) {
 
 void Metrics::Set(const api::StatusReport& report) {
   const api::ReplicaStatus& status = report.replica;
-  const auto set = [this](Figure figure, auto value) { Set(figure, static_cast<double>(value)); };
-  set(Figure::kIsLeader, status.role == api::NodeRole::kLeader);
-  set(Figure::kHasQuorum, status.quorum);
-  set(Figure::kReady, api::WhyNotReady(report).empty());
-  set(Figure::kBallotRound, status.ballot.round);
-  set(Figure::kClusterVersion, status.version);
-  set(Figure::kSpokenVersion, status.speaks);
+  Set(Figure::kIsLeader, status.role == api::NodeRole::kLeader);
+  Set(Figure::kHasQuorum, status.quorum);
+  Set(Figure::kReady, api::WhyNotReady(report).empty());
+  Set(Figure::kBallotRound, status.ballot.round);
+  Set(Figure::kClusterVersion, status.version);
+  Set(Figure::kSpokenVersion, status.speaks);
   const Members& members = report.members.table;
-  set(Figure::kVoters, members.CountVoters());
-  set(Figure::kLearners, std::ranges::count(members.all, MemberRole::kLearner, &Member::role));
-  set(Figure::kJoining, std::ranges::count(members.all, MemberRole::kJoining, &Member::role));
+  Set(Figure::kVoters, members.CountVoters());
+  Set(Figure::kLearners, std::ranges::count(members.all, MemberRole::kLearner, &Member::role));
+  Set(Figure::kJoining, std::ranges::count(members.all, MemberRole::kJoining, &Member::role));
   // A removed node may never learn that its removal is done.
-  set(Figure::kChangeOpen, members.open && status.removed == 0);
-  set(Figure::kRemoved, status.removed != 0);
-  set(Figure::kTipSlot, status.tip);
-  set(Figure::kDecidedSlot, status.decided);
-  set(Figure::kAppliedSlot, status.applied);
-  set(Figure::kBehindSlots, status.goal - std::min(status.goal, status.applied));
-  set(Figure::kLostSlots, status.lost);
-  set(Figure::kSessions, report.sessions);
-  set(Figure::kBackupAge, report.backup_age ? std::max<std::uint64_t>(*report.backup_age, 1) : 0);
-  set(Figure::kBackupSlot, report.backup_slot);
-  set(Figure::kDiskFull, status.full);
-  set(Figure::kLedgerBytes, report.disk.ledger);
-  set(Figure::kStateBytes, report.disk.state);
-  set(Figure::kVersionsBytes, report.disk.versions);
-  set(Figure::kHistoryBytes, report.disk.history);
-  set(Figure::kCheckpointsBytes, report.disk.checkpoints);
-  set(Figure::kLiveBytes, report.disk.live);
-  set(Figure::kRetainsAll, status.policy.kind == RetentionPolicy::Kind::kAll);
-  set(Figure::kBaseSlot, status.base);
-  set(Figure::kPendingSlot, status.pending);
-  set(Figure::kAgreedSlot, status.agreed);
-  set(Figure::kStateDiffered, report.differed != 0);
-  set(Figure::kComparisonAge, report.comparison.age);
-  set(Figure::kStateMismatches, report.comparison.differences);
-  set(Figure::kInstallParts, status.parts);
-  set(Figure::kInstallFetchedParts, status.parts_here);
-  set(Figure::kLostParts, status.lost_parts);
+  Set(Figure::kChangeOpen, members.open && status.removed == 0);
+  Set(Figure::kRemoved, status.removed != 0);
+  Set(Figure::kTipSlot, status.tip);
+  Set(Figure::kDecidedSlot, status.decided);
+  Set(Figure::kAppliedSlot, status.applied);
+  Set(Figure::kBehindSlots, status.goal - std::min(status.goal, status.applied));
+  Set(Figure::kLostSlots, status.lost);
+  Set(Figure::kSessions, report.sessions);
+  Set(Figure::kBackupAge, report.backup_age ? std::max<std::uint64_t>(*report.backup_age, 1) : 0);
+  Set(Figure::kBackupSlot, report.backup_slot);
+  Set(Figure::kDiskFull, status.full);
+  Set(Figure::kLedgerBytes, report.disk.ledger);
+  Set(Figure::kStateBytes, report.disk.state);
+  Set(Figure::kVersionsBytes, report.disk.versions);
+  Set(Figure::kHistoryBytes, report.disk.history);
+  Set(Figure::kCheckpointsBytes, report.disk.checkpoints);
+  Set(Figure::kLiveBytes, report.disk.live);
+  Set(Figure::kRetainsAll, status.policy.kind == RetentionPolicy::Kind::kAll);
+  Set(Figure::kBaseSlot, status.base);
+  Set(Figure::kPendingSlot, status.pending);
+  Set(Figure::kAgreedSlot, status.agreed);
+  Set(Figure::kStateDiffered, report.differed != 0);
+  Set(Figure::kComparisonAge, report.comparison.age);
+  Set(Figure::kStateMismatches, report.comparison.differences);
+  Set(Figure::kInstallParts, status.parts);
+  Set(Figure::kInstallFetchedParts, status.parts_here);
+  Set(Figure::kLostParts, status.lost_parts);
   const std::set<NodeId> stuck = status.stuck.Peers();
   for (NodeId peer = 1; peer <= kMaxNodes; ++peer) {
     peers_.at(peer).values[kPeerStuck] = stuck.contains(peer) ? 1 : 0;

@@ -106,8 +106,9 @@ class Metrics {
   explicit Metrics(std::string directory);
 
   // The loop's.
-  void Set(Figure figure, double value) {
-    figures_.at(static_cast<std::size_t>(figure)).store(value, std::memory_order_relaxed);
+  void Set(Figure figure, auto value) {
+    figures_.at(static_cast<std::size_t>(figure))
+        .store(static_cast<double>(value), std::memory_order_relaxed);
   }
   void Add(Figure figure, double more = 1) {
     auto& value = figures_.at(static_cast<std::size_t>(figure));
@@ -123,6 +124,8 @@ class Metrics {
     Slot fetched = 0;       ///< Blocks that it has sent in this life.
   };
   void Set(NodeId peer, const Peer& known);
+  /// Counts won elections and changes of the leader. `won` is the last ballot that this node has won.
+  void CountElections(const Ballot& won, NodeId leader);
   /// A request was answered after this time.
   void Answered(Asked what, Code code, Micros took);
   void Synced(Micros took) { sync_.Note(took); }
@@ -153,6 +156,8 @@ class Metrics {
 
   std::string directory_;
   std::atomic<Micros> turned_at_;
+  Ballot won_;
+  NodeId last_leader_ = 0;
   std::array<std::atomic<double>, static_cast<std::size_t>(Figure::kLast) + 1> figures_{};
   struct PeerRow {
     std::atomic<bool> exists = false;

@@ -201,10 +201,10 @@ TEST(NodeTest, ALinkNeedsTwoNodesAndThisOneAmongThem) {
   nodes.Start();
   const std::vector<std::pair<NodeId, NodeId>> wrong = {{2, 3}, {1, 1}, {1, 4}, {0, 1}};
   for (const auto& [a, b] : wrong) {
-    const auto done = nodes[1].ChangeLink(true, a, b);
+    const auto done = nodes[1].faults().ChangeLink(true, a, b);
     EXPECT_EQ(done.status().code(), Code::kUsage) << a << " " << b;
   }
-  EXPECT_TRUE(nodes[1].ChangeLink(true, 3, 1).ok());
+  EXPECT_TRUE(nodes[1].faults().ChangeLink(true, 3, 1).ok());
 }
 
 TEST(NodeTest, EveryNodeServesWhateverNodeLeads) {

@@ -19,7 +19,7 @@ class StopsTest : public ::testing::Test {
     ASSERT_NE(nodes_->AwaitLeader(), 0U);
   }
   Result<std::string> Do(Kind kind, std::uint32_t ms = 0, NodeId peer = 0) {
-    return (*nodes_)[1].Stop({kind, 0, peer, ms});
+    return (*nodes_)[1].faults().Stop({kind, 0, peer, ms});
   }
   std::string Notes() {
     std::string text;

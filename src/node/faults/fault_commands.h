@@ -1,0 +1,51 @@
+#pragma once
+// Runs the commands that inject faults into a node, for the console and for clients. Each command
+// logs what it has done, and returns that message. All but Reconnect return kDenied unless the
+// cluster file allows faults.
+
+#include <string>
+#include <vector>
+
+#include "api/call.h"
+#include "net/peers/peer_network.h"
+#include "node/faults/stops.h"
+#include "node/observe/trace.h"
+#include "node/settings.h"
+
+namespace cairn::node {
+
+class FaultCommands {
+ public:
+  /// The pointers are not owned.
+  FaultCommands(NodeId self, const Settings* settings, net::PeerNetwork* peers, Stops* stops,
+                Trace* trace)
+      : self_(self), settings_(settings), peers_(peers), stops_(stops), trace_(trace) {}
+
+  /// Runs the command that a client's call names.
+  Result<std::string> Run(const api::FaultCall& call);
+  /// Cuts or restores the link between nodes a and b. Returns kUsage unless this node is one end.
+  Result<std::string> ChangeLink(bool cut, NodeId a, NodeId b);
+  /// Kills this process. Returns only if faults are denied.
+  Status FailProcess();
+  /// Begins or ends a delay, a pause or another fault of stops.h.
+  Result<std::string> Stop(const api::FaultCall& call);
+  /// Closes the connections to all nodes and reopens them, except those to `leave_out`. Until the
+  /// next Reconnect, this node exchanges no messages with those nodes.
+  std::string Reconnect(const std::vector<NodeId>& leave_out);
+
+  /// Returns whether this node dials `node`.
+  [[nodiscard]] bool HasPeer(NodeId node) const;
+  [[nodiscard]] const std::vector<NodeId>& left_out() const { return left_out_; }
+
+ private:
+  [[nodiscard]] Status CheckAllowed() const;
+
+  NodeId self_;
+  const Settings* settings_;
+  net::PeerNetwork* peers_;
+  Stops* stops_;
+  Trace* trace_;
+  std::vector<NodeId> left_out_;
+};
+
+}  // namespace cairn::node

@@ -1,0 +1,74 @@
+#include "node/health/monitors.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+
+#include "base/system/clock.h"
+#include "base/system/log_context.h"
+
+namespace cairn::node {
+
+void Monitors::PollClock(const api::ReplicaStatus& status, Micros now) {
+  if (const auto warning = clock_.Complaint(status.ahead, status.skew, now)) {
+    spdlog::warn(*warning);
+  }
+}
+
+void Monitors::PollLinks(bool is_formed, const std::vector<NodeId>& left_out, Micros now) {
+  const Members& members = replica_->members();
+  const bool is_member = replica_->removed() == 0 && members.Find(self_) != nullptr;
+  for (NodeId node = 1; node <= kMaxNodes; ++node) {
+    const bool expected = is_member && node != self_ && members.Find(node) != nullptr &&
+                          !peers_->IsCut(node) && std::ranges::count(left_out, node) == 0;
+    const bool hears = expected && replica_->Hears(node);
+    const system::LogPeer about{node};
+    if (!expected || !is_formed) {
+      silence_.Forget(node);
+    } else if (const auto news = silence_.Look(node, hears, now)) {
+      spdlog::warn(*news);
+    }
+    // A node that is heard and not heeded has a line of its own.
+    if (!expected || (!hears && replica_->fencing().LinkTo(node) != api::LinkState::kSilent)) {
+      one_way_.Forget(node);
+    } else if (one_way_.Look({node, hears, peers_->Reaches(node)}, now)) {
+      spdlog::warn(DescribeOneWayLink(node));
+    }
+  }
+}
+
+std::string Monitors::DescribeOneWayLink(NodeId node) const {
+  // An update needs a majority. The node that has moved can only tell whether it is recorded already.
+  const bool update_helps =
+      replica_->members().changed != 0 &&
+      (replica_->Hears(node) ? replica_->Report().quorum : settings_->runs_elsewhere());
+  return one_way_.Describe(node, peers_->AddressesOf(node), update_helps);
+}
+
+void Monitors::AddLinkNotes(std::vector<std::string>* notes) const {
+  for (const NodeId node : one_way_.nodes()) {
+    notes->push_back(DescribeOneWayLink(node));
+  }
+}
+
+void Monitors::AddHostNotes(std::vector<std::string>* notes) const {
+  std::ranges::move(certificates_->Notes(), std::back_inserter(*notes));
+  for (const auto& note : {storage_.slow_disk(), storage_.unreadable(), clock_.words()}) {
+    if (note) {
+      notes->push_back(*note);
+    }
+  }
+}
+
+void Monitors::SetMetrics(Metrics* metrics) {
+  const Scrub& scrub = storage_.scrub();
+  metrics->Set(Figure::kDiskFree, storage_.disk().free_bytes());
+  if (std::exchange(scrub_passes_, scrub.passes()) != scrub.passes()) {
+    metrics->Set(Figure::kScrubPasses, scrub_passes_);
+    metrics->Set(Figure::kScrubTime, system::WallNow() / kSecond);
+  }
+  metrics->Set(Figure::kScrubVerified, scrub.verified());
+  metrics->Set(Figure::kScrubBlocks, scrub.all());
+}
+
+}  // namespace cairn::node

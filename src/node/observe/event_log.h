@@ -1,0 +1,39 @@
+#pragma once
+// Owns the parts that log a node's events: changes of the members, of the cluster version and of
+// the leader, and the steps of a restart. They find the events by comparing one tick with the next.
+
+#include <functional>
+
+#include "node/observe/member_news.h"
+#include "node/observe/news.h"
+#include "node/observe/recovery_report.h"
+#include "node/observe/situation_news.h"
+
+namespace cairn::node {
+
+class EventLog {
+ public:
+  using StatusCallback = std::function<void(const api::ReplicaStatus&)>;
+
+  /// The pointers are not owned. `durable` must still have its recovered blocks. `on_status` gets
+  /// the status in each Poll, for the fields of the log. All times are the replica's.
+  EventLog(const replica::Replica* replica, const DurableState* durable, StatusCallback on_status,
+           Micros now);
+
+  /// Call it after the replica has handled the message.
+  void OnMessage(const replica::Inbound& inbound) { recovery_.NoteMessage(inbound); }
+  /// Logs what has changed since the last call. Call it in each tick.
+  void Poll(const api::ReplicaStatus& status, Micros now);
+
+ private:
+  const replica::Replica* replica_;
+  const DurableState* durable_;
+  StatusCallback on_status_;
+  ClusterVersion version_ = kNewestVersion;  // At the last poll with an applied block.
+  MemberNews members_;
+  RecoveryReport recovery_;
+  SituationNews situation_;
+  News replica_events_;
+};
+
+}  // namespace cairn::node
