@@ -63,7 +63,7 @@ Result<std::string> PlanClientCredential(const Cluster& file, const std::string&
                      : status;
 }
 
-/// Raises each port of the node until no other node of its host uses that port.
+/// Increments each port of the node until no other node on the same host uses it.
 void AvoidPortsInUse(const Cluster& file, NodeAddress* node) {
   std::set<std::uint16_t> used;
   for (const NodeAddress& other : file.nodes) {

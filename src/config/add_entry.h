@@ -1,6 +1,6 @@
 #pragma once
-// Writes the entry of a client or a node into the cluster file. Each function locks the file, and leaves it
-// unchanged if it fails.
+// Adds or updates the entry of a client or a node in the cluster file. The Write functions lock the
+// file, and leave it unchanged on failure.
 
 #include <string>
 
@@ -9,9 +9,9 @@
 
 namespace cairn::config {
 
-/// Sets `key` or `token_sha256` for the client `name`, or `key` for the node of that name ("node2"). A new
-/// client gets `role`, or is a writer if that is empty. Returns a sentence about the change. Returns kUsage
-/// if the client has other rights, or if a client would lose the key that it has.
+/// Sets `key` or `token_sha256` for the client `name`, or `key` for a node ("node2"). A new client
+/// gets `role`, which defaults to writer. Returns a description of the change. Returns kUsage if
+/// the client exists with different rights, or if its existing key would be overwritten.
 [[nodiscard]] Result<std::string> WriteCredential(const std::string& cluster_file,
                                                   const std::string& name, const std::string& role,
                                                   const std::string& prefix_lines,
@@ -23,11 +23,11 @@ namespace cairn::config {
 
 struct PlannedEntry {
   NodeAddress node;
-  bool has_new_key = false;  ///< KeyFileOfNode was created for this entry.
+  bool has_new_key = false;  ///< The file at NodeKeyPath was created for this entry.
 };
-/// Returns the entry for node `id` at `host`. A node that the file lists keeps its ports. A new node gets the
-/// ports of the file's first node, or the next free ones if that host has other nodes. In a cluster with keys,
-/// its key is KeyFileOfNode, which is created if it is missing. Does not change the cluster file.
+/// Returns the entry for node `id` at `host`, without changing the cluster file. A listed node
+/// keeps its ports. A new node gets the first node's ports, or the next free ports on that host. If
+/// the cluster has keys, loads the key from NodeKeyPath and creates that file if it is missing.
 [[nodiscard]] Result<PlannedEntry> PlanNodeEntry(const Cluster& file, NodeId id,
                                                  const std::string& host);
 /// Returns the path of keys/nodeID.key beside the cluster file.

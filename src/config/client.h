@@ -1,5 +1,5 @@
 #pragma once
-// A client that may connect: a [[client]] table of the cluster file.
+// A client that may connect, as described by a [[client]] table of the cluster file.
 
 #include <array>
 #include <utility>
@@ -14,7 +14,7 @@ struct Client {
   api::Caller caller;
 };
 
-/// The lists of prefixes, by their names in the table.
+/// Maps the TOML name of each prefix list to its field in api::Caller.
 inline constexpr std::array kPrefixLists = {
     std::pair("prefixes", &api::Caller::prefixes),
     std::pair("read_prefixes", &api::Caller::read_prefixes),

@@ -53,7 +53,7 @@ Result<std::vector<std::string>> ReadPrefixes(const toml::table& table, const st
       prefixes.push_back(*prefix);
     }
   }
-  // An empty list would mean "all keys", which nobody means who writes one.
+  // Reject an empty list: it would allow all keys, which is never what its author intends.
   if (list == nullptr || list->empty() || prefixes.size() != list->size() ||
       prefixes.size() > kMaxPrefixes) {
     return reader.Wrong(
@@ -74,7 +74,7 @@ Result<std::vector<std::string>> ReadPrefixes(const toml::table& table, const st
   return prefixes;
 }
 
-/// Zero if there is none.
+/// Returns a zero hash if the client has no token.
 Result<Hash> ReadToken(const toml::table& table, const TableReader& reader) {
   const toml::node* node = table.get("token_sha256");
   if (node == nullptr) {

@@ -1,5 +1,5 @@
 #pragma once
-// The [[client]] tables of a cluster file: who may connect, besides the nodes, and what for.
+// Parses the [[client]] tables of a cluster file: who may connect, and with what rights.
 
 #include <string>
 #include <vector>
@@ -10,16 +10,15 @@
 
 namespace cairn::config {
 
-/// Usage, with the line and what to write, if a table is wrong, or if two clients have the same name
-/// or key. `taken`: the keys of the nodes, which no client may have. `has_authority`: a client may have
-/// nothing but a certificate.
+/// Returns kUsage if a table is invalid, two clients share a name, key or token, or a client has
+/// one of `node_keys`. With `has_authority`, a certificate can replace a client's key or token.
 [[nodiscard]] Result<std::vector<Client>> ReadClients(const toml::table& root,
                                                       const TableReader& reader,
                                                       const std::vector<keys::PublicKey>& taken,
                                                       bool has_authority);
 
-/// Stands for the key of a client whose table has none, so that the chain names it as it names the others.
-/// It is a hash of the name, so nobody has its secret half.
+/// Returns the key that identifies a keyless client in the chain. It is a hash of the name, so
+/// nobody has the matching secret key.
 [[nodiscard]] keys::PublicKey KeyOfName(const std::string& name);
 
 }  // namespace cairn::config

@@ -16,7 +16,7 @@
 namespace cairn::config {
 namespace {
 
-/// Returns the table of the list whose `key` has this value, or null.
+/// Returns the table in the array `list` whose `key` has this value, or null.
 template <typename T>
 const toml::table* FindTableWith(const toml::table& root, const char* list, const char* key,
                                  const T& value) {
@@ -32,7 +32,7 @@ const toml::table* FindTableWith(const toml::table& root, const char* list, cons
 }  // namespace
 
 system::FileDescriptor LockClusterFile(const std::string& path) {
-  // The folder is locked, because an edit replaces the file.
+  // Lock the folder rather than the file, because an edit replaces the file.
   const std::string folder = std::filesystem::path(path).parent_path() / ".";
   system::FileDescriptor lock(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (lock.valid()) {

@@ -11,11 +11,11 @@
 
 namespace cairn::config {
 
-/// Blocks until no other command edits the cluster file. The lock lasts while the descriptor is open.
+/// Blocks until no other command edits the cluster file. Closing the descriptor releases the lock.
 [[nodiscard]] system::FileDescriptor LockClusterFile(const std::string& path);
 
-/// Collects changes in memory until Save. Each setter replaces the value if the table has one. It returns
-/// kUsage if the table is missing or is written inline. `value` is a string without its quotes.
+/// Buffers changes until Save. Each setter adds or replaces a string `value`, given without quotes.
+/// Setters return kUsage if the table is missing, inline or written with dotted keys.
 class ClusterEditor {
  public:
   /// Reads the file. Call this first.
@@ -30,7 +30,7 @@ class ClusterEditor {
   [[nodiscard]] bool has_changes() const {
     return !inserted_.empty() || !replaced_.empty() || !appended_.empty();
   }
-  /// Replaces the file in one step. Nothing changes if the result is not a valid cluster file.
+  /// Replaces the file atomically. Changes nothing if the result is not a valid cluster file.
   [[nodiscard]] Status Save() const;
 
  private:
@@ -39,8 +39,8 @@ class ClusterEditor {
   std::string path_;
   std::string bytes_;
   toml::table root_;
-  std::map<std::size_t, std::string> inserted_;  // New lines, by the line that they follow.
-  // The position of each old value and its new text, by its first line.
+  std::map<std::size_t, std::string> inserted_;  // New lines, keyed by the line they follow.
+  // The position and new text of each replaced value, keyed by its first line.
   std::map<std::size_t, std::pair<toml::source_region, std::string>> replaced_;
   std::string appended_;
 };

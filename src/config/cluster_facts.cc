@@ -1,4 +1,4 @@
-// What follows from a cluster file.
+// Implements the lookups, genesis parameters and display names that cluster.h declares.
 
 #include <algorithm>
 

@@ -23,7 +23,7 @@ using FileStep = system::FileError::Step;
 
 constexpr std::size_t kMostEditedBytes = 1024 * 1024;
 
-/// Ends the lines of the text with CR LF if those of the original end so.
+/// Converts the text's line endings to CR LF if the original uses them.
 std::string WithEndsOf(const std::string& original, const std::string& text) {
   const bool has_cr = original.find('\r') != std::string::npos;
   std::string result;
@@ -33,7 +33,7 @@ std::string WithEndsOf(const std::string& original, const std::string& text) {
   return result;
 }
 
-/// Deletes the file, unless the error is that it could not be created.
+/// Deletes the partly written file, if one was created, and converts the error to a Status.
 Status DiscardUnwritten(const system::FileError& error) {
   if (error.step != FileStep::kCreate) {
     ::unlink(error.path.c_str());
@@ -41,7 +41,7 @@ Status DiscardUnwritten(const system::FileError& error) {
   return Status::Other("can't write " + error.path + ": " + std::strerror(error.number));
 }
 
-/// Writes a draft beside the file, and puts it in the file's place if `approve` agrees.
+/// Writes a temporary file beside `path`, and renames it over `path` if `approve` succeeds.
 Status ReplaceByDraft(
     const std::string& path, const std::string& text,
     const std::function<Status(const std::string& target, const std::string& draft)>& approve) {
@@ -54,14 +54,14 @@ Status ReplaceByDraft(
   const std::string draft = DraftName(target);
   Status status;
   const auto failure = system::ReplaceFile(target, draft, text, info.st_mode & 0777, [&] {
-    std::ignore = ::lchown(draft.c_str(), info.st_uid, info.st_gid);  // as far as this user may
+    std::ignore = ::lchown(draft.c_str(), info.st_uid, info.st_gid);  // Best effort.
     status = approve(target, draft);
     return status.ok();
   });
   if (failure.step == FileStep::kCreate || failure.step == FileStep::kWrite) {
     return DiscardUnwritten(failure);
   }
-  // A failed sync of the directory is ignored: after an error, callers delete files that the new text names.
+  // Ignore a failed directory sync: on error, callers delete files that the new text refers to.
   if (failure.step == FileStep::kRename) {
     status = Status::Other("can't replace " + path + ": " + std::strerror(failure.number));
   }
@@ -117,7 +117,7 @@ Status ReplaceClusterFile(const std::string& path, const std::string& text,
   const Result<std::string> original = ReadText(path);
   CAIRN_RETURN_IF_ERROR(original.status());
   const auto approve = [&](const std::string& target, const std::string& draft) {
-    // Keys and certificates come one after the other, so the file may still lack some.
+    // Keys and certificates are added in separate steps, so the file may still lack some.
     if (const Result<Cluster> read = LoadClusterToGiveKeys(draft); !read.ok()) {
       return read.status();
     }

@@ -10,19 +10,19 @@
 
 namespace cairn::config {
 
-/// The first MiB of the file.
+/// Returns up to the first MiB of the file, or kUsage if it can't be read.
 [[nodiscard]] Result<std::string> ReadText(const std::string& path);
-/// Creates the file, with this mode whatever the umask is. Other if it exists.
+/// Creates the file with `mode`, regardless of the umask. Returns kOther if the file exists.
 [[nodiscard]] Status CreateText(const std::string& path, const std::string& text, mode_t mode);
-/// Returns a random name for a temporary file beside `path`. A fixed name could be that of a user's file.
+/// Returns a random temporary path beside `path`. A fixed name could collide with a user's file.
 [[nodiscard]] std::string DraftName(const std::string& path);
-/// Creates or replaces the file atomically and durably. Without `mode`, only the owner has access.
+/// Creates or replaces the file atomically and durably. The default mode is owner-only.
 [[nodiscard]] Status SaveText(const std::string& path, const std::string& text,
                               std::optional<mode_t> mode = {});
-/// Replaces the file in one step. Its mode and owner stay, and a symbolic link stays a link.
+/// Replaces an existing file atomically. Preserves its mode and owner, and any symbolic link to it.
 [[nodiscard]] Status ReplaceText(const std::string& path, const std::string& text);
-/// The same for a cluster file, whose kind of line ends stays, too. The old file is kept under the name
-/// `old`, unless that is empty. Nothing has changed if the text is no cluster file.
+/// Like ReplaceTextFile, but also preserves the line endings, and keeps the old file at
+/// `backup_path` unless that is empty. Changes nothing if the text is not a valid cluster file.
 [[nodiscard]] Status ReplaceClusterFile(const std::string& path, const std::string& text,
                                         const std::string& old);
 

@@ -36,7 +36,7 @@ Result<std::string> NamedFile(const std::string& path) {
   return meant.ok() ? Result<std::string>(Normal(meant.value())) : meant;
 }
 
-/// The program's own directory; empty if the system does not tell.
+/// Returns an empty string if the directory is unknown.
 std::string ProgramDirectory() {
   std::error_code error;
   const fs::path program = fs::read_symlink("/proc/self/exe", error);
@@ -55,7 +55,7 @@ bool IsDevOf(const RunningDev& dev, const fs::path& directory) {
          fs::equivalent(dev.folder, directory / kDevFolder, error);
 }
 
-/// Requires: there is at least one.
+/// Requires: `files` is not empty.
 Result<std::string> OnlyDevFile(const std::vector<std::string>& files) {
   return files.size() == 1
              ? Result<std::string>(files.front())
@@ -71,7 +71,7 @@ bool ShareAnAddress(const Cluster& one, const Cluster& other) {
   });
 }
 
-/// Then the two files describe the same cluster.
+/// Two files that share a node's key describe the same cluster.
 bool ShareAKey(const Cluster& one, const Cluster& other) {
   return std::ranges::any_of(one.nodes, [&other](const NodeAddress& node) {
     const NodeAddress* const its = other.Find(node.id);
@@ -79,13 +79,13 @@ bool ShareAKey(const Cluster& one, const Cluster& other) {
   });
 }
 
-/// Earlier releases reached a `cairn dev` through such a file.
+/// Recognizes a checkout's data/cluster.toml, through which older releases reach a `cairn dev`.
 bool IsDefaultOfAClone(const Cluster& file) {
   return fs::path(file.path).parent_path().filename() == "data" && !HasMark(file.path, kInitMark) &&
          !file.has_keys();
 }
 
-/// Like OnlyDevFile for the `cairn dev` of other directories. They never replace a stopped one of this directory.
+/// Like OnlyDevFile for instances in other directories. Fails if this directory has a stopped one.
 Result<std::string> DevFileElsewhere(const std::vector<std::string>& files,
                                      const fs::path& working) {
   for (const fs::path& folder : {working / kDevFolder, working}) {
@@ -98,7 +98,7 @@ Result<std::string> DevFileElsewhere(const std::vector<std::string>& files,
   return OnlyDevFile(files);
 }
 
-/// Applies the rules of FindClusterFileToAsk to the file that the search has found.
+/// Applies the rules of FindClusterFileForClient to the file that the search found.
 Result<std::string> FileOrDevToAsk(const Cluster& file, const std::string& working) {
   const NodeAddress& first = file.nodes.front();
   const bool has_default_ports =
@@ -187,7 +187,7 @@ Result<std::string> SearchClusterFile(const SearchPlaces& places) {
     return shared_here.empty() ? DevFileElsewhere(shared_elsewhere, places.working)
                                : OnlyDevFile(shared_here);
   }
-  // If its folder is closed to this user, the error of reading the file says so.
+  // If this user can't access the folder, return the path anyway: reading it reports the reason.
   if (fs::exists(places.system_file, error) || error == std::errc::permission_denied) {
     return places.system_file;
   }

@@ -1,13 +1,13 @@
 #pragma once
-// Which cluster file a command uses if neither --config nor $CAIRN_CONFIG names one. It is the first of:
+// Finds the cluster file when neither --config nor $CAIRN_CONFIG is set. FindClusterFile
+// (cluster.h) uses the first match:
 //
 //   1  a local `cairn dev` (running_dev.h) of the working directory
-//   2  cluster.toml
-//   3  data/cluster.toml, then ../data/cluster.toml from the program: the places of a clone
-//   4  a `cairn dev` of the working directory, then any other that is not local, unless ./cairn-dev is stopped
+//   2  ./cluster.toml
+//   3  ./data/cluster.toml, then ../data/cluster.toml relative to the binary, as in a checkout
+//   4  any `cairn dev` of the working directory, then a non-local one from elsewhere, unless this
+//      directory has a stopped one
 //   5  /etc/cairn/cluster.toml
-//
-// FindClusterFile of cluster.h applies this order.
 
 #include <string>
 #include <string_view>
@@ -16,33 +16,34 @@
 
 namespace cairn::config {
 
-/// How a file of `cairn init` begins.
+/// The start of a file written by `cairn init`.
 inline constexpr std::string_view kInitMark = "# Written by `cairn init`.";
-/// How a file of `cairn dev` begins.
+/// The start of a file written by `cairn dev`.
 inline constexpr std::string_view kDevMark = "# Written by `cairn dev`.";
 /// By default, node N has this client port plus N.
 inline constexpr unsigned kBaseClientPort = 5000;
 inline constexpr char kSystemClusterFile[] = "/etc/cairn/cluster.toml";
 
-/// Where the search begins; absolute paths.
+/// The absolute paths from which the search starts.
 struct SearchPlaces {
   std::string working;
-  std::string program = {};  ///< The program's directory; empty: it is not known.
+  std::string program = {};  ///< Empty if unknown.
   std::string system_file = kSystemClusterFile;
 };
 
-/// Usage, naming the places, if there is no file, or if several `cairn dev` have the same rank.
+/// Applies the search order. Returns kUsage if there is no match, or if several `cairn dev` tie.
 [[nodiscard]] Result<std::string> SearchClusterFile(const SearchPlaces& places);
 
-/// Whether the file begins with kInitMark or kDevMark, whichever is given.
+/// Returns true if the file starts with `marker`, such as kInitMarker or kDevMarker.
 [[nodiscard]] bool HasMark(const std::string& path, std::string_view mark);
 
-/// Whether `flag` or $CAIRN_CONFIG names the file.
+/// Returns true if `flag` or $CAIRN_CONFIG specifies the file.
 [[nodiscard]] bool IsClusterFileNamed(const std::string& flag);
 
-/// FindClusterFile for a client. A `cairn dev` of another cluster may listen at an address of a file that was not
-/// named. If the user has started it here, or reaches it through the file of a clone, this is its file. Else Usage.
-/// A `cairn dev` in a terminal that has taken free ports counts as if it had the default ones.
+/// Like FindClusterFile, but handles a `cairn dev` of another cluster that listens at an address of
+/// the file found by the search. Returns that `cairn dev`'s file if it was started in this
+/// directory, or if the search found a checkout's default file; otherwise returns kUsage. A `cairn
+/// dev` in a terminal that fell back to free ports is treated as if it had the default ports.
 [[nodiscard]] Result<std::string> FindClusterFileToAsk(const std::string& flag);
 
 }  // namespace cairn::config

@@ -28,7 +28,7 @@ namespace cairn::config {
 namespace {
 
 constexpr std::int64_t kSecondsADay = 86'400;
-// A certificate is valid from so long ago, for machines whose clocks are behind.
+// Certificates are backdated so that machines with slow clocks accept them.
 constexpr std::int64_t kBackdatedSeconds = 3600;
 
 bool IsThere(const std::string& path) {
@@ -59,7 +59,7 @@ Status CheckOrder(const CertificateOrder& order) {
                              " days");
 }
 
-/// Plans all files in memory, and writes them only if nothing is in the way.
+/// Plans all files in memory, and writes them only if there is no conflict.
 class Certifier {
  public:
   Certifier(Cluster cluster, ClusterEditor editor, const CertificateOrder& order)
@@ -124,7 +124,7 @@ class Certifier {
            " away and take http_client_ca out of the cluster file";
   }
 
-  /// What the certificate of this name says, if the authority has made one.
+  /// Returns the subject of NAME.pem if this authority issued it for that name.
   [[nodiscard]] std::optional<keys::Subject> Issued(const std::string& name) const {
     const Result<std::string> text = ReadText(PathOf(name + ".pem"));
     const std::optional<keys::Subject> subject =
@@ -221,7 +221,7 @@ class Certifier {
   }
 
   Status Write() {
-    // The user of a node's service must reach the certificates.
+    // The folder is world-readable because a node's service user must read the certificates.
     const bool is_new_folder = ::mkdir(folder_.c_str(), 0755) == 0;
     if (is_new_folder) {
       (void)::chmod(folder_.c_str(), 0755);
@@ -259,7 +259,7 @@ class Certifier {
   const std::int64_t now_;
   std::optional<keys::Authority> authority_;
   GivenCertificates given_;
-  std::vector<std::pair<std::string, std::string>> created_;  // paths and texts
+  std::vector<std::pair<std::string, std::string>> created_;  // Path and content.
   std::vector<std::pair<std::string, std::string>> renewed_;
 };
 

@@ -1,5 +1,5 @@
 #pragma once
-// Gives a cluster with keys an authority, and certificates for its nodes and for clients.
+// Creates a certificate authority for a cluster with keys, and issues node and client certificates.
 
 #include <cstdint>
 #include <map>
@@ -12,16 +12,16 @@
 
 namespace cairn::config {
 
-inline constexpr int kUsualCertificateDays = 825;  ///< The longest that Apple's systems accept.
+inline constexpr int kUsualCertificateDays = 825;  ///< The maximum that Apple's systems accept.
 inline constexpr int kAuthorityDays = 3650;
 
 struct CertificateOrder {
   std::vector<std::string> clients = {};
-  std::string role = {};  ///< Of those clients; empty: that of their tables, or writer.
-  std::vector<std::string> hosts = {};  ///< More names and addresses of all nodes.
+  std::string role = {};  ///< For `clients`; empty keeps their role, or means writer if new.
+  std::vector<std::string> hosts = {};  ///< Extra names and addresses for every node.
   int days = kUsualCertificateDays;     ///< 1 to kAuthorityDays.
-  bool renew = false;                   ///< Also the certificates that have time left.
-  api::Caller limits = {};              ///< Holds the lists of prefixes of those clients.
+  bool renew = false;                   ///< Renews certificates even if they have time left.
+  api::Caller limits = {};              ///< Holds the prefix lists for `clients`.
 };
 
 /// Paths are absolute.
@@ -30,7 +30,7 @@ struct GivenCertificate {
     kNew,
     kRenewed,
     kKept,
-    kForeign,  ///< The node has a certificate from elsewhere, which stays. `until` is 0.
+    kForeign,  ///< Issued by another authority and left alone. `expires_at` is 0.
   };
   std::string certificate;
   std::string key;
@@ -39,22 +39,22 @@ struct GivenCertificate {
 };
 
 struct GivenCertificates {
-  std::string authority;  ///< Its certificate.
+  std::string authority;  ///< The path of the authority's certificate.
   std::string authority_key;
   bool is_new_authority = false;
   bool edited_file = false;
   std::map<NodeId, GivenCertificate> nodes;
-  /// Those of the order, and the others that have a table and a certificate in the folder.
+  /// The requested clients, and all others that have a table and a certificate in certs/.
   std::map<std::string, GivenCertificate> clients;
 };
 
-/// Writes what is missing into the folder certs/ beside the cluster file: ca, nodeN and CLIENT, each as
-/// .pem and .key. Enters http_client_ca, the nodes' http_cert and http_key, and the clients' tables into
-/// the cluster file if they are missing. Renews a certificate that has less than a third of its time
-/// left, or lacks a host. It never overwrites a key or the authority.
+/// Creates the missing .pem and .key files for ca, nodeN and each client in certs/ beside the
+/// cluster file. Adds any missing http_client_ca, http_cert, http_key and client tables to the
+/// cluster file. Renews certificates that lack a host or have less than a third of their lifetime
+/// left. Never overwrites a key or the authority.
 ///
-/// Usage, and nothing has changed, if the cluster has no keys or another authority, or if a file in the
-/// folder is in the way.
+/// Returns kUsage and changes nothing if the cluster has no keys, uses another authority, or has a
+/// conflicting file in certs/.
 [[nodiscard]] Result<GivenCertificates> GiveCertificates(const std::string& cluster_file,
                                                          const CertificateOrder& order);
 

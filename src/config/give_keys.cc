@@ -21,7 +21,7 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t kMatchedBytes = 200;
 
-/// Writes `key = "…"` below the id of each node. Empty if a node's id is not found.
+/// Inserts `key = "…"` below each node's id. Returns an empty string if an id is not found.
 std::string WithKeys(const std::string& text, const std::map<NodeId, keys::PublicKey>& keys) {
   static const std::regex table(R"(^\s*\[.*)");
   static const std::regex node_table(R"(^\s*\[\[\s*node\s*\]\].*)");
@@ -32,7 +32,7 @@ std::string WithKeys(const std::string& text, const std::map<NodeId, keys::Publi
   bool in_node = false;
   while (const std::optional<text::Line> next = reader.Next()) {
     result.append(next->text).push_back('\n');
-    // std::regex needs stack for each character.
+    // Truncate the line, because std::regex uses stack space for each character.
     const std::string line(text::Trim(next->text).substr(0, kMatchedBytes));
     if (std::regex_match(line, table)) {
       in_node = std::regex_match(line, node_table);
@@ -69,7 +69,7 @@ Result<Cluster> LoadClusterWithKeys(const std::string& cluster_file) {
 
 Result<GivenKeys> GiveKeys(const std::string& cluster_file) {
   std::error_code error;
-  const fs::path target = fs::canonical(cluster_file, error);  // a link stays a link
+  const fs::path target = fs::canonical(cluster_file, error);  // Preserves a symbolic link.
   const Result<Cluster> cluster = LoadClusterToGiveKeys(error ? cluster_file : target.string());
   CAIRN_RETURN_IF_ERROR(cluster.status());
   if (cluster->has_keys()) {
@@ -118,7 +118,7 @@ Result<GivenKeys> GiveKeys(const std::string& cluster_file) {
                                ClientTable("admin", files.back().second.link.public_key, "admin"),
                            given.old_file);
   } else {
-    --saved;  // the last one was not written
+    --saved;  // The last file was not written.
   }
   if (!status.ok()) {
     for (std::size_t i = 0; i < saved; ++i) {

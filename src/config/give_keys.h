@@ -1,5 +1,5 @@
 #pragma once
-// Gives keys to the nodes of a cluster file that has none.
+// Adds keys to a cluster file that has none, for `cairn keys init`.
 
 #include <map>
 #include <string>
@@ -12,23 +12,22 @@
 
 namespace cairn::config {
 
-/// What GiveKeys has made; absolute paths.
+/// The absolute paths of the files that InitKeys created.
 struct GivenKeys {
   std::map<NodeId, std::string> nodes;  ///< Key files.
   std::string client;                   ///< The key file of the client "admin".
-  std::string old_file;                 ///< The cluster file as it was before.
+  std::string old_file;                 ///< A backup of the original cluster file.
 };
 
-/// Makes a key for each node and for one client, "admin", in the folder keys/ beside the cluster
-/// file, and writes their public halves into that file. Everything else in it stays as it is. Usage,
-/// and nothing has changed, if it has keys already, if a key file exists, or if it is not written
-/// with [[node]] tables.
+/// Creates a key for each node and for the client "admin" in keys/ beside the cluster file, and
+/// adds the public keys to that file without other changes. Returns kUsage and changes nothing if
+/// the cluster already has keys, a key file exists, or the file does not use [[node]] tables.
 [[nodiscard]] Result<GivenKeys> GiveKeys(const std::string& cluster_file);
 
-/// Like LoadClusterToGiveKeys, but returns kUsage if the cluster has no keys, and therefore no clients.
+/// Like LoadClusterToGiveKeys, but returns kUsage if the cluster has no keys, and thus no clients.
 [[nodiscard]] Result<Cluster> LoadClusterWithKeys(const std::string& cluster_file);
 
-/// The [[client]] table of a key, to be put into a cluster file.
+/// Returns the text of a [[client]] table for the cluster file.
 [[nodiscard]] std::string ClientTable(const std::string& name, const keys::PublicKey& key,
                                       const std::string& role);
 

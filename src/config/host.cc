@@ -33,7 +33,6 @@ bool IsHostName(const std::string& host) {
          std::all_of(host.begin(), host.end(), allowed);
 }
 
-/// If the host contains a port or brackets: the host that the user probably meant. Otherwise empty.
 std::string PlainHost(const std::string& host) {
   const bool brackets = host.starts_with("[") && host.find(']') != std::string::npos;
   if (brackets) {

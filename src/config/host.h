@@ -6,9 +6,9 @@
 namespace cairn::config {
 
 [[nodiscard]] bool IsLoopback(const std::string& host);
-/// True for a name or an address by which others can reach the node.
+/// Returns true for a name or an address by which others can reach the node.
 [[nodiscard]] bool IsHostName(const std::string& host);
-/// If the host contains a port or brackets: the host that the user probably meant. Otherwise empty.
+/// Returns the host without its port or brackets, or an empty string if it has neither.
 [[nodiscard]] std::string PlainHost(const std::string& host);
 
 }  // namespace cairn::config

@@ -14,7 +14,7 @@
 namespace cairn::config {
 namespace {
 
-/// Nothing unless it is scheme://host[:port][/path].
+/// Returns nullopt unless the URL has the form http[s]://host[:port][/path].
 std::optional<std::string> PlainUrl(const std::string& url) {
   const std::size_t begin = std::min(url.find("://"), url.size()) + 3;
   const std::size_t end = std::min(url.find('/', begin), url.size());
@@ -46,7 +46,7 @@ std::optional<std::string> PlainUrl(const std::string& url) {
 }
 
 std::string PathFrom(const std::string& folder, const std::string& path) {
-  // A home that is unknown here may be on another machine. The node that needs the file will miss it.
+  // Ignore errors: the path may be for another machine, and the node that needs it will report it.
   const Result<std::string> meant = system::ExpandHome(path, folder);
   return std::filesystem::path(folder) / (meant.ok() ? meant.value() : path);
 }

@@ -11,22 +11,23 @@
 
 namespace cairn::config {
 
-/// The certificate and its key; none if the table names none. `folder` is that of the cluster file.
+/// Returns the paths in `http_cert` and `http_key`, which are empty if the table has neither.
+/// Relative paths start at `folder`, the cluster file's folder.
 [[nodiscard]] Result<keys::TlsFiles> ReadTlsFiles(const toml::table& table, const std::string& name,
                                                   const TableReader& reader,
                                                   const std::string& folder);
 
-/// The path in `http_client_ca`; empty if the table has none.
+/// Returns the path in `http_client_ca`, or an empty string if the table has none.
 [[nodiscard]] Result<std::string> ReadClientAuthority(const toml::table& table,
                                                       const TableReader& reader,
                                                       const std::string& folder);
 
-/// The `http_urls` of a node, as a browser spells them: scheme and host in lower case, without a standard
-/// port and a last slash.
+/// Returns a node's `http_urls` as a browser normalizes them: scheme and host in lower case, and no
+/// default port or trailing slash.
 [[nodiscard]] Result<std::vector<std::string>> ReadHttpUrls(const toml::table& table,
                                                             const TableReader& reader);
 
-/// Explains why the node's http_port, or else its etcd_port, is refused beyond loopback.
+/// Explains why the node's http_port or etcd_port is not allowed on a non-loopback address.
 [[nodiscard]] std::string UnprotectedPortText(NodeId node, bool is_http_port);
 
 }  // namespace cairn::config

@@ -1,6 +1,6 @@
 #pragma once
-// Where a node listens. The cluster file says by which host others reach it; behind NAT, or where that
-// name means another address on its own machine, `--listen` names the address of its ports.
+// Decides where a node listens. The cluster file gives the host by which others reach the node.
+// `--listen` overrides the bind address, for NAT or for a name that resolves differently locally.
 
 #include <string>
 
@@ -8,21 +8,21 @@
 
 namespace cairn::config {
 
-/// Returns true if `host` is beyond loopback, and the node lacks a key or a certificate.
+/// Returns true if `host` is not a loopback address and the node lacks a key or a certificate.
 [[nodiscard]] bool IsUnprotected(const NodeAddress& node, const std::string& host);
 
-/// Usage if `listen` is no address, or if the cluster file does not allow a node there: the rules for a
-/// host beyond loopback hold for it, too. Empty is always allowed.
+/// Returns kUsage if `listen` is not an address, or breaks the rules that the cluster file applies
+/// to non-loopback hosts. An empty value is always allowed.
 [[nodiscard]] Status CheckListen(const Cluster& cluster, NodeId self, const std::string& listen);
 
-/// Whether the cluster accepts connections that have no key, at `client_port` and `peer_port`.
+/// Returns true if `client_port` and `peer_port` accept connections without a key.
 [[nodiscard]] bool AcceptsPlainLinks(const Cluster& cluster);
 
-/// Whether an HTTP or etcd port at `listen` serves only the process's user and root. Empty means loopback.
-/// `cairn dev --listen` opens these ports to other machines on purpose.
+/// Returns true if an HTTP or etcd port at `listen` serves only this process's user and root. Empty
+/// means loopback. `cairn dev --listen` opens these ports to other machines on purpose.
 [[nodiscard]] bool HttpChecksUsers(const Cluster& cluster, const std::string& listen);
 
-/// The name or address at which node `self` opens its ports.
+/// Returns the name or address to which node `self` binds its ports.
 [[nodiscard]] std::string ListenHost(const Cluster& cluster, NodeId self);
 
 }  // namespace cairn::config

@@ -28,7 +28,7 @@ std::string ListLine(const std::string& name, const std::vector<std::string>& te
   return list.empty() ? "" : name + " = [" + list + "]\n";
 }
 
-/// Paths below the folder of the cluster file are relative, so that they fit on other machines.
+/// Writes paths below the cluster file's folder as relative, so that they work on other machines.
 std::string PathLine(const std::string& name, const std::string& path, const Cluster& file) {
   const std::string folder = std::filesystem::path(file.path).parent_path().string() + "/";
   return TextLine(name, path.starts_with(folder) ? path.substr(folder.size()) : path);
@@ -40,7 +40,7 @@ std::string TlsLines(const keys::TlsFiles& tls, const Cluster& file) {
              : "";
 }
 
-/// The certificate that all nodes of the file have; none if they differ.
+/// Returns the TLS files that all nodes share, or empty paths if the nodes differ.
 keys::TlsFiles SharedTls(const Cluster& file) {
   const keys::TlsFiles& first = file.nodes.front().tls;
   const bool is_shared = std::ranges::all_of(file.nodes, [&first](const NodeAddress& node) {

@@ -1,5 +1,5 @@
 #pragma once
-// Translates between the nodes of a cluster file and the members of the chain's table.
+// Converts between a cluster file's nodes and the chain's member table, and formats cluster files.
 
 #include <string>
 #include <string_view>
@@ -10,42 +10,43 @@
 
 namespace cairn::config {
 
-/// The node as a voter of any incarnation.
+/// Returns the node as a voter with any incarnation.
 [[nodiscard]] Member MemberOf(const NodeAddress& node);
-/// MemberOf each node of the file, ascending.
+/// Converts all nodes of the file, in ascending order of id.
 [[nodiscard]] std::vector<Member> TableEntriesOf(const Cluster& file);
 [[nodiscard]] NodeAddress AddressOf(const Member& member);
 
-/// The ids of the first table's members, ascending, as far as the table remembers them.
+/// Returns the ids in the first table, in ascending order, as far as `members` remembers them.
 [[nodiscard]] std::vector<NodeId> FoundersOf(const Members& members);
-/// Whether a member was ever added or removed. An empty directory then needs a file with the cluster key,
-/// because the file's nodes no longer give the genesis block.
+/// Returns true if a member was ever added or removed. A node with an empty directory then needs
+/// the cluster key in its file, because the file's nodes no longer determine the genesis block.
 [[nodiscard]] bool HasChanged(const Members& members);
 
-/// The file's entry of the node, if that takes the place of the table's; else null. An untouched entry is
-/// only what the first leader's file said. Another file may name a proxy, a copy of the cluster, or a new key.
+/// Returns the file's entry for the node if it overrides the table's entry, otherwise null. An
+/// original table entry only reflects the first leader's file, and another file may specify a
+/// proxy, a copy of the cluster or a new key.
 [[nodiscard]] const NodeAddress* OverridingEntry(const Members& members, NodeId node,
                                                  const Cluster& file);
 
-/// The members, ascending. The file adds what the table lacks: certificates, URLs, and keys that were
-/// given later. A member whose address neither of them has is left out.
+/// Returns the members in ascending order, completed from the file with certificates, URLs and keys
+/// that were added later. Omits members for which neither source has an address.
 [[nodiscard]] std::vector<NodeAddress> NodesOf(const Members& members, const Cluster& file);
 
 /// Returns the text as a TOML string, in quotes.
 [[nodiscard]] std::string TomlString(std::string_view text);
 /// Returns the TOML line that sets `name` to this text.
 [[nodiscard]] std::string TextLine(const std::string& name, std::string_view text);
-/// Returns a line for each of the caller's lists of prefixes. They are sorted, so equal rights give equal text.
+/// Returns a TOML line for each prefix list. Prefixes are sorted, so equal rights give equal text.
 [[nodiscard]] std::string PrefixLines(api::Caller caller);
-/// Returns kUsage if a command names another role or other prefixes than the client has. Empty: not named.
+/// Returns kUsage if `role` or `prefix_lines` is not empty and differs from what the client has.
 [[nodiscard]] Status CheckSameRights(const Cluster& file, const api::Caller& caller,
                                      const std::string& role, const std::string& prefix_lines);
-/// Returns false if LoadCluster would refuse the node's http_port, for lack of a key or a certificate.
+/// Returns false if LoadCluster would reject the node's http_port for lack of a key or certificate.
 [[nodiscard]] bool MayServeHttp(const NodeAddress& node, const Cluster& file);
-/// Like MayServeHttp for etcd_port, but also true if the file already has an unprotected etcd_port. `insecure`
-/// alone is not enough: a command must not open the first such port for the user.
+/// Like MayServeHttp for etcd_port, but also true if the file already has an unprotected etcd_port.
+/// `insecure` alone is not enough: a command must not open the first such port for the user.
 [[nodiscard]] bool MayServeEtcd(const NodeAddress& node, const Cluster& file);
-/// Returns the node's [[node]] table for this file. Ports that it may not serve become comments.
+/// Returns the node's [[node]] table for this file. Ports that it may not serve are commented out.
 [[nodiscard]] std::string FormatNode(const NodeAddress& node, const Cluster& file);
 
 /// Returns a digest of all [[client]] tables that does not depend on their order or layout.
@@ -56,8 +57,8 @@ namespace cairn::config {
 /// Returns a warning about the first prefix that contains `*`, or an empty string.
 [[nodiscard]] std::string WildcardWarning(const std::vector<Client>& clients);
 
-/// The text of a cluster file that names these members and has the settings and clients of `file`. Programs
-/// that know no table read it, too. `cluster_key` may be empty.
+/// Returns the text of a cluster file with these members and the settings and clients of `file`.
+/// Releases without member tables can read it too. `cluster_key` may be empty.
 [[nodiscard]] std::string FormatCluster(const Cluster& file, const Members& members,
                                         const std::string& cluster_key);
 

@@ -1,6 +1,6 @@
 #pragma once
-// Finds the key file of this process, if the cluster has keys: `flag` if not empty, otherwise
-// $CAIRN_KEY, otherwise the default place.
+// Loads this process's key file if the cluster has keys. The path is `flag` if that is not empty,
+// otherwise $CAIRN_KEY, otherwise a default.
 
 #include <string>
 
@@ -8,13 +8,13 @@
 
 namespace cairn::config {
 
-/// Returns the cluster with its `own` key. The default place is keys/node<ID>.key beside the cluster
-/// file. Usage, with what to do, if there is no usable file, or if its key is not the one that the
-/// cluster file has for this node.
+/// Returns the cluster with `own` set. The default path is keys/node<ID>.key beside the cluster
+/// file. Returns kUsage if there is no usable key file, or if the key differs from the node's key
+/// in the cluster file.
 [[nodiscard]] Result<Cluster> WithNodeKey(Cluster cluster, NodeId node, const std::string& flag);
 
-/// The default places are keys/client.key beside the cluster file, and cairn/client.key in
-/// $XDG_CONFIG_HOME (else ~/.config). Usage as above.
+/// Like WithNodeKey for a client. The defaults are keys/client.key beside the cluster file, then
+/// cairn/client.key in $XDG_CONFIG_HOME or ~/.config. Returns kUsage if there is no usable file.
 [[nodiscard]] Result<Cluster> WithClientKey(Cluster cluster, const std::string& flag);
 
 }  // namespace cairn::config

@@ -57,7 +57,7 @@ std::optional<RunningDev> DevRunningIn(const std::string& folder) {
                     .is_local = !text->starts_with(kSharedDevLine)};
 }
 
-/// Each link with the folder that it names.
+/// Returns each link and its target folder.
 std::vector<std::pair<fs::path, std::string>> DevLinks() {
   std::vector<std::pair<fs::path, std::string>> links;
   std::error_code error;
@@ -71,8 +71,8 @@ std::vector<std::pair<fs::path, std::string>> DevLinks() {
   return links;
 }
 
-/// Returns the new link; empty if it can't be made. No name is used twice, so removing the link of a
-/// process that was killed never hits that of its successor.
+/// Returns the new link, or an empty string on failure. Names are never reused, so removing the
+/// stale link of a killed process can't remove the link of its successor.
 std::string LinkToDev(const std::string& folder) {
   const std::string directory = system::StateDirectory("dev");
   if (directory.empty()) {
@@ -90,8 +90,8 @@ std::string LinkToDev(const std::string& folder) {
   return error ? "" : link;
 }
 
-/// Binds or connects a new socket to the claim of a port. Each claim has a second name that includes the
-/// user. Returns an invalid descriptor, with errno, if that fails.
+/// Binds or connects a new socket to the abstract address that claims a port. Each claim has a
+/// second address that includes the user id. Returns an invalid descriptor, with errno, on failure.
 system::FileDescriptor AttachToClaim(int (*attach)(int, const sockaddr*, socklen_t),
                                      std::uint16_t port, bool with_user) {
   const std::string name =

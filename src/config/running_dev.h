@@ -1,8 +1,8 @@
 #pragma once
-// How other commands find a running `cairn dev`. It holds a lock on the file dev.lock in its folder, so one
-// that was killed is never found. A symbolic link in $XDG_STATE_HOME/cairn/dev leads to that folder.
-// It also binds abstract Unix sockets that are named after its ports. All users of the machine see these
-// claims, even while the nodes are down, and the kernel drops them when the process ends.
+// Lets other commands find a running `cairn dev`. A symbolic link in $XDG_STATE_HOME/cairn/dev
+// points to its folder, where it holds a lock on dev.lock, so a killed process is never found. It
+// claims its ports by binding abstract Unix sockets named after them. All users of the machine see
+// these claims, even while the nodes are down, and the kernel drops them when the process exits.
 
 #include <cstdint>
 #include <memory>
@@ -15,27 +15,27 @@
 
 namespace cairn::config {
 
-/// The folder of `cairn dev`, unless the user names another one.
+/// The default folder of `cairn dev`.
 inline constexpr char kDevFolder[] = "cairn-dev";
 
 struct RunningDev {
   std::string folder;           ///< Absolute.
-  std::string started_in = {};  ///< The working directory that it serves; empty: none.
-  bool is_local = false;        ///< Commands in other directories do not use it unasked.
+  std::string started_in = {};  ///< The working directory that it serves; empty if none.
+  bool is_local = false;        ///< Commands in other directories do not use it by default.
 
   [[nodiscard]] std::string file() const { return folder + "/cluster.toml"; }
 };
 
-/// Those of this user, and the one in kDevFolder below `directory`.
+/// Returns this user's running instances, and the instance in `directory`/kDevFolder, if any.
 [[nodiscard]] std::vector<RunningDev> RunningDevs(const std::string& directory);
 
-/// Whether a `cairn dev` of another user has claimed the port for a folder other than `folder`.
+/// Returns true if another user's `cairn dev` has claimed the port and is not running in `folder`.
 [[nodiscard]] bool IsPortOfAnotherUser(std::uint16_t port, const std::string& folder);
 
-/// Makes this process one of RunningDevs.
+/// Makes this process visible to FindRunningDevs while the object exists.
 class DevPresence {
  public:
-  /// Usage if another process runs that folder. Requires: the folder exists.
+  /// Returns kUsage if another process is running in the folder. Requires: the folder exists.
   static Result<std::unique_ptr<DevPresence>> Claim(const RunningDev& dev);
   ~DevPresence();
   DevPresence(const DevPresence&) = delete;
@@ -44,16 +44,16 @@ class DevPresence {
   /// Returns false, and claims none of the ports, if another `cairn dev` has one of them.
   bool ClaimPorts(const std::vector<std::uint16_t>& ports);
   void ReleasePorts() { claims_.clear(); }
-  /// From now on nobody finds this process, and another one may claim the folder and the ports.
+  /// Unregisters this process, so that another process may claim the folder and the ports.
   void Withdraw();
-  /// Whether somebody has deleted the folder.
+  /// Returns true if the lock file, and so presumably the folder, has been deleted.
   [[nodiscard]] bool IsDeleted() const;
 
  private:
   explicit DevPresence(int lock) : lock_(lock) {}
 
   const int lock_;
-  std::string link_;  // empty: there is none
+  std::string link_;  // Empty if no link was created.
   std::mutex withdrawing_;
   std::vector<system::FileDescriptor> claims_;
 };

@@ -1,6 +1,6 @@
 #pragma once
-// Reads values of a cluster file, and words the errors: each names the file, the line, the problem,
-// and what to write instead.
+// Reads values from the TOML tables of a cluster file. Each error gives the file, the line, the
+// problem and what to write instead.
 
 #include <cstdint>
 #include <optional>
@@ -16,10 +16,10 @@
 namespace cairn::config {
 
 [[nodiscard]] std::string Quoted(std::string_view text);
-/// The kind of a value, in the words of a person who edits the file.
+/// Describes the value's type for error messages, such as "a whole number".
 [[nodiscard]] std::string KindOf(const toml::node& node);
 
-/// Returns the value if it has the type T. A whole number, true and false may also be written in quotes.
+/// Returns the value if it has type T. Integers and booleans may also be written in quotes.
 template <typename T>
 [[nodiscard]] std::optional<T> ValueOf(const toml::node& node) {
   return node.value_exact<T>();
@@ -31,7 +31,7 @@ std::optional<bool> ValueOf(const toml::node& node);
 
 class TableReader {
  public:
-  /// `bytes` are those of the file, whose lines the errors show.
+  /// `bytes` is the file's content, from which errors quote lines.
   explicit TableReader(std::string path, std::string bytes = {})
       : path_(std::move(path)), bytes_(std::move(bytes)) {}
 
@@ -41,11 +41,11 @@ class TableReader {
   [[nodiscard]] Status Wrong(std::size_t line, const std::string& what,
                              std::size_t column = 1) const;
 
-  /// Usage, with the nearest known key, if the table has an unknown one.
+  /// Returns kUsage, and suggests the nearest known key, if the table has an unknown key.
   [[nodiscard]] Status CheckKeys(const toml::table& table, const std::string& table_name,
                                  const std::vector<std::string>& known) const;
 
-  /// The value of a key, which ValueOf must accept. `expected` says what to write.
+  /// Returns the value of `key`, or kUsage with the example `expected` if it is missing or invalid.
   template <typename T>
   Result<T> Need(const toml::table& table, const std::string& table_name, const char* key,
                  const std::string& expected) const {
@@ -65,7 +65,7 @@ class TableReader {
     return *value;
   }
 
-  /// The public key in `key`; nothing if the table has none.
+  /// Returns the public key in the table's `key` setting, or nullopt if there is none.
   [[nodiscard]] Result<std::optional<keys::PublicKey>> ReadKey(const toml::table& table,
                                                                const std::string& table_name) const;
 

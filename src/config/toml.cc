@@ -14,7 +14,7 @@ namespace {
 
 bool IsBeyondAscii(char byte) { return static_cast<unsigned char>(byte) > 0x7f; }
 
-/// Where a line that continues one with a backslash begins beyond ASCII, or npos.
+/// Returns the offset of a non-ASCII character that starts a backslash-continued line, or npos.
 std::size_t ContinuedBeyondAscii(std::string_view text) {
   for (std::size_t at = text.find('\\'); at != text.npos; at = text.find('\\', at + 1)) {
     const std::size_t next = text.find_first_not_of(" \t\r\n", at + 1);
@@ -66,9 +66,9 @@ std::string ExcerptOf(const std::string& bytes, std::size_t line, std::size_t co
   return shown.empty() ? "" : Shown(shown, OffsetOfColumn(shown, column));
 }
 
-// toml++ asks whether a character is space outside of strings and comments, after a backslash, and at
-// the start of a continued line. A question mark is an error in the first two places. So if the text
-// parses with one for each byte beyond ASCII, only the third place is left.
+// toml++ tests for whitespace outside strings and comments, after a backslash, and at the start of
+// a continued line. A question mark is an error in the first two cases. So if the text parses with
+// every non-ASCII byte replaced by '?', only the third case remains to be checked.
 Result<toml::table> ParseToml(const std::string& bytes, const std::string& path) {
   const Result<std::string> plain = text::PlainText(bytes);
   if (!plain.ok()) {
@@ -76,7 +76,7 @@ Result<toml::table> ParseToml(const std::string& bytes, const std::string& path)
   }
   const std::string& text = plain.value();
   std::string ascii = text;
-  bool in_ascii = true;  // there a column is a byte
+  bool in_ascii = true;  // While true, error columns count bytes.
   std::ranges::replace_if(ascii, IsBeyondAscii, '?');
   try {
     (void)toml::parse(ascii, path);

@@ -1,31 +1,31 @@
 #pragma once
-// toml++, guarded against two claims about its input that are wrong.
+// Wraps toml++ to work around two wrong assumptions that it makes about its input.
 
 #include <string>
 #include <string_view>
 
 #include "base/common/status.h"
 
-// It asserts what its next lines report as an error: a table's name that starts with a wrong character.
+// toml++ asserts on a table name with an invalid first character before it reports that error.
 #define TOML_ASSERT(condition) static_assert(true)
 
 #include <toml++/toml.h>
 
 namespace cairn::config {
 
-/// Usage if the bytes are no text (base/text/lines.h) in TOML; the message names `path` and shows the line.
-/// Use this and not toml::parse,
-/// whose behaviour is undefined when it asks of some letters beyond ASCII whether they are space.
+/// Parses TOML text (see base/text/lines.h). Returns kUsage with `path` and the offending line on
+/// error. Use this instead of toml::parse, whose whitespace test has undefined behaviour for some
+/// non-ASCII characters.
 [[nodiscard]] Result<toml::table> ParseToml(const std::string& bytes, const std::string& path);
 
 /// Returns the byte offset of a column in its line. toml++ counts columns in characters, from 1.
 [[nodiscard]] std::size_t OffsetOfColumn(std::string_view line, std::size_t column);
 
-/// Like MayBeSecret, and also true for a URL with a user and a password.
+/// Like MayBeSecret, but also true for a URL with credentials.
 [[nodiscard]] bool MayHoldSecret(std::string_view text);
 
-/// For the end of a message: this line of the file, with a mark at the column. Empty for line 0, and for
-/// a line that may hold a secret.
+/// Returns the given line of the file with a caret at `column`, to append to an error message.
+/// Returns an empty string for line 0, or if the line may hold a secret.
 [[nodiscard]] std::string ExcerptOf(const std::string& bytes, std::size_t line, std::size_t column);
 
 }  // namespace cairn::config

@@ -1,5 +1,5 @@
 #pragma once
-// A table by the number of a node, for what is looked up many times in each turn.
+// A map from node id to T, backed by an array, for lookups that happen many times per turn.
 
 #include <array>
 #include <cstddef>
@@ -15,17 +15,17 @@ namespace cairn {
 template <typename T, std::size_t kLast = kMaxNodes>
 class ByNode {
  public:
-  /// Replaces what the node has. Requires: id <= kLast.
+  /// Inserts or replaces the node's element. Requires: id <= kMaxId.
   T& Put(NodeId id, T element) {
     CAIRN_CHECK(id <= kLast, "a node has a number that a cluster can have");
     return elements_[id].emplace(std::move(element));
   }
 
-  /// Requires: id <= kLast.
+  /// Requires: id <= kMaxId.
   void Erase(NodeId id) { elements_.at(id).reset(); }
 
   [[nodiscard]] bool contains(NodeId id) const { return id <= kLast && elements_[id].has_value(); }
-  /// Null if the node has nothing.
+  /// Returns null if the node has no element.
   [[nodiscard]] const T* Find(NodeId id) const { return contains(id) ? &*elements_[id] : nullptr; }
   /// Requires: contains(id).
   [[nodiscard]] const T& at(NodeId id) const {
@@ -36,7 +36,7 @@ class ByNode {
     CAIRN_CHECK(contains(id), "a node that is looked up is known");
     return *elements_[id];
   }
-  /// Ascending.
+  /// Returns the ids that have an element, in ascending order.
   [[nodiscard]] std::vector<NodeId> ids() const {
     std::vector<NodeId> ids;
     for (NodeId id = 0; id <= kLast; ++id) {

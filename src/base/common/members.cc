@@ -22,7 +22,7 @@ void WriteMember(const Member& member, Writer* to) {
   to->String(w.bytes());
 }
 
-/// Skips what a longer entry has behind its ports.
+/// Ignores any bytes that follow the ports in an entry.
 std::optional<Member> ReadMember(Reader* from) {
   Reader r(from->String());
   Member member;
@@ -61,7 +61,7 @@ bool ReadMemberList(Reader* from, std::vector<Member>* all) {
   return from->ok();
 }
 
-/// The lives that vote in one of the two tables only.
+/// Counts the (node, incarnation) pairs that vote in exactly one of the two tables.
 std::size_t CountOtherVoters(const Members& one, const Members& other) {
   const auto only_in = [](const Members& here, const Members& there) {
     return static_cast<std::size_t>(std::ranges::count_if(here.all, [&](const Member& member) {
@@ -94,7 +94,7 @@ Status NameIncarnations(const Request& request, Members* members) {
   return Status::Ok();
 }
 
-/// `earlier`: the requests before the record in its block.
+/// `earlier` holds the requests that precede the record in its block.
 Status CheckTable(const Members& before, const Members& after, std::span<const Request> earlier) {
   const auto is_sound = [&](const Member& member) {
     return member.votes() == (member.incarnation != 0) && member.admitted <= after.changed;
@@ -121,7 +121,7 @@ Status CheckStep(const Members& before, const Members& after, Slot previous) {
              : Status::Integrity("a table of members changes more than one voter at a time");
 }
 
-/// What was not known before is not replaced.
+/// Filling in an unknown address or key does not count as a replacement.
 bool ReplacesAddressOrKey(const MemberAddress& was, const MemberAddress& is) {
   const bool has_moved =
       was.host != is.host || was.client_port != is.client_port || was.peer_port != is.peer_port;

@@ -1,17 +1,18 @@
 #pragma once
-// The members of a cluster, according to the chain (R12). The log and the state machine both follow
-// them with the functions of this file.
+// The cluster's membership as the chain records it (R12). The log and the state machine both track
+// it with these functions.
 //
-//   kMembers   u8 1 | u64 slot of the kMembers before it; 0: none | u8 count | entries, ids ascending
-//   entry      u32 length | u32 node | u8 role | u64 incarnation (voters; else 0) | u64 slot of admission |
-//              32 link key (zeros: none) | string host | u16 client, peer, HTTP and etcd port
+//   kMembers   u8 1 | u64 slot of the previous kMembers, or 0 | u8 count | entries, ids ascending
+//   entry      u32 length | u32 node | u8 role | u64 incarnation (0 unless a voter) |
+//              u64 slot that added it | 32 link key (zeros: none) | string host |
+//              u16 client, peer, HTTP and etcd port
 //
-// A record always has the whole table. The first one follows a kVersion of 4 or more in its block. Before
-// it, the members are the voters that kForm names, and have no addresses.
+// A record always holds the whole table. The first record follows a kVersion of 4 or more in the
+// same block. Until then, the members are the voters listed in kForm, and have no addresses.
 //
-// A record that adds or removes a voter opens a change. The leader closes it with a record that repeats
-// the table. Only then is the change done: a removed voter may be switched off, and the next voter may
-// come or go. In a block with kRecover, a record may name any table, and leaves no change open.
+// Adding or removing a voter starts a pending change, which the leader completes with a record that
+// repeats the table. Only then may a removed voter be shut down, or the next voter be added or
+// removed. A record in a block with kRecover may hold any table, and leaves no change pending.
 
 #include <array>
 #include <cstddef>
@@ -28,30 +29,28 @@
 
 namespace cairn {
 
-/// Bytes of a host's name.
 inline constexpr std::size_t kMaxHostBytes = 255;
-/// Former members that a table remembers.
+/// The number of former members that a table remembers.
 inline constexpr std::size_t kMaxFormerMembers = 32;
 
-/// Numbers are part of the chain's format.
+/// The numbers are part of the chain's format.
 enum class MemberRole : std::uint8_t {
   kVoter = 1,
-  kLearner = 2,  ///< It gets blocks and serves clients, and counts in no quorum.
-  kJoining = 3,  ///< A learner that the leader makes a voter once it has caught up.
+  kLearner = 2,  ///< Receives blocks and serves clients, but counts in no quorum.
+  kJoining = 3,  ///< A learner that the leader promotes to voter once it has caught up.
 };
-/// "voter", "learner", "joining".
+/// Returns "voter", "learner" or "joining".
 [[nodiscard]] std::string_view NameOfRole(MemberRole role);
 
-/// The bytes of the public key on a node's links; zeros: none.
+/// The public key of a node's links; all zeros if the node has none.
 using LinkKey = std::array<std::uint8_t, 32>;
 
-/// How a node is reached.
 struct MemberAddress {
-  std::string host = {};  ///< Empty: not known.
+  std::string host = {};  ///< Empty if unknown.
   std::uint16_t client_port = 0;
   std::uint16_t peer_port = 0;
-  std::uint16_t http_port = 0;  ///< 0: none, like the next.
-  std::uint16_t etcd_port = 0;
+  std::uint16_t http_port = 0;  ///< 0 if disabled.
+  std::uint16_t etcd_port = 0;  ///< 0 if disabled.
   LinkKey key = {};
 
   friend bool operator==(const MemberAddress&, const MemberAddress&) = default;
@@ -60,13 +59,13 @@ struct MemberAddress {
 struct Member {
   NodeId id = 0;
   MemberRole role = MemberRole::kVoter;
-  /// Of a voter. Before block 1 it is 0, which stands for any.
+  /// Set for voters only. Before block 1 it is 0, which matches any incarnation.
   Incarnation incarnation = 0;
-  Slot admitted = 0;  ///< The slot of the record that added it; 0: it is in the first table.
+  Slot admitted = 0;  ///< The slot that added the member; 0 if it is in the first table.
   MemberAddress address = {};
 
   [[nodiscard]] bool votes() const { return role == MemberRole::kVoter; }
-  /// Whether it votes in that life of its directory.
+  /// Returns true if the member is a voter with the given incarnation.
   [[nodiscard]] bool VotesAs(Incarnation life) const {
     return votes() && (incarnation == 0 || incarnation == life);
   }
@@ -74,72 +73,72 @@ struct Member {
   friend bool operator==(const Member&, const Member&) = default;
 };
 
-/// An entry as it was before a record removed it, moved it, or replaced its key.
+/// A member's entry as it was before a record removed it or replaced its address or key.
 struct FormerMember {
   Member member = {};
-  Slot until = 0;        ///< The slot of that record.
-  bool removed = false;  ///< False: only its address or its key was replaced.
+  Slot until = 0;        ///< The slot of the record that ended the entry.
+  bool removed = false;  ///< False if only the address or the key was replaced.
 
   friend bool operator==(const FormerMember&, const FormerMember&) = default;
 };
 
 struct Members {
-  std::vector<Member> all = {};  ///< Ascending by id.
-  Slot changed = 0;              ///< The slot of the last kMembers; 0: the chain has no table yet.
-  Slot voters_changed = 0;       ///< That of the last one that added or removed a voter; 0: none.
-  bool open = false;             ///< That change is not done.
+  std::vector<Member> all = {};           ///< Ascending by id.
+  Slot changed = 0;                       ///< The slot of the last kMembers; 0 if none.
+  Slot voters_changed = 0;                ///< The slot of the last change of voters; 0 if none.
+  bool open = false;                      ///< The last change of voters is not complete.
   std::vector<FormerMember> former = {};  ///< The last kMaxFormerMembers, oldest first.
 
-  /// Null if there is no such member.
+  /// Returns null if there is no such member.
   [[nodiscard]] const Member* Find(NodeId id) const;
-  /// Whether a voter has this id, in whichever life.
+  /// Returns true if the node is a voter, whatever its incarnation.
   [[nodiscard]] bool HasVoter(NodeId id) const;
-  /// Whether that life of the node is a voter.
+  /// Returns true if the node is a voter with the given incarnation.
   [[nodiscard]] bool Votes(NodeId id, Incarnation life) const;
   [[nodiscard]] std::size_t CountVoters() const;
-  /// Of the voters; empty before block 1.
+  /// Returns the voters' incarnations; empty before block 1.
   [[nodiscard]] Incarnations incarnations() const;
-  /// The voter that the open change has removed, which is still heeded. Null if there is none.
+  /// Returns the voter that the pending change removes, or null. Its messages are still accepted.
   [[nodiscard]] const FormerMember* Leaving() const;
-  /// The removal of that life of the node, which voted; also if the id is in use again. Null if none is known.
+  /// Returns the removal of this incarnation of a voter, even if the id was reused, or null.
   [[nodiscard]] const FormerMember* RemovalOf(NodeId id, Incarnation life) const;
-  /// The last removal of a node with this id. Null if none is known, or if the id is in use again.
+  /// Returns the last removal of the node, or null if none is known or the id was reused.
   [[nodiscard]] const FormerMember* RemovalOf(NodeId id) const;
-  /// Whether a former member had the key, and neither a member nor the leaving voter has it.
+  /// Returns true if a former member had the key, and no member or leaving voter has it.
   [[nodiscard]] bool IsRetired(const LinkKey& key) const;
-  /// Whether the node is a member since the first table, and is known to have its first address and key.
+  /// Returns true if the node is known to have kept its address and key since the first table.
   [[nodiscard]] bool IsUntouched(NodeId id) const;
 
   friend bool operator==(const Members&, const Members&) = default;
 };
 
-/// The table before block 1: the genesis' nodes vote, in any life.
+/// Returns the table before block 1, in which the genesis nodes vote with any incarnation.
 [[nodiscard]] Members Founders(const std::vector<NodeId>& nodes);
-/// The table below cluster version 4.
+/// Returns a table of voters without addresses, as used below cluster version 4.
 [[nodiscard]] Members VotersOf(const Incarnations& incarnations);
 
 /// The value of a kMembers request.
 struct MembersRecord {
-  Slot previous = 0;  ///< Members::changed of the table before it.
+  Slot previous = 0;  ///< Members::changed_slot of the previous table.
   std::vector<Member> all = {};
 };
 /// Requires: the ids ascend, and no host is longer than kMaxHostBytes.
 [[nodiscard]] Request MembersRequest(const MembersRecord& record, const Author& author = {});
-/// Empty unless the request is a well-formed kMembers.
+/// Returns nullopt unless the request is a well-formed kMembers.
 [[nodiscard]] std::optional<MembersRecord> MembersOf(const Request& request);
 
-/// Whether the request is the cluster's own kForm, kReadmit, kRecover or kMembers.
+/// Returns true for a kForm, kReadmit, kRecover or kMembers request from the cluster itself.
 [[nodiscard]] bool NamesMembers(const Request& request);
 [[nodiscard]] bool NamesMembers(const Block& block);
-/// Applies the request at `place` in the block. Integrity, with a sentence, if it breaks a rule; then the
-/// table stays as it is. Requires: NamesMembers of that request.
+/// Applies the block's request at `index`, which must satisfy ChangesMembers. Returns kIntegrity
+/// and leaves the table unchanged if the request is invalid.
 Status ApplyToMembers(const Block& block, std::size_t place, Members* members);
-/// The table after the block. A request that breaks a rule changes nothing.
+/// Returns the table after the block. Invalid requests are ignored.
 [[nodiscard]] Members MembersAfter(Members before, const Block& block);
 
-/// The whole table with its former members, as the state and a status have it:
-///   u8 1 | u64 changed | u64 voters_changed | u8 open | u8 count | entries |
-///   u8 count | for each former member: entry | u64 until | u8 removed
+/// Encodes the whole table, including former members, for the state and for status reports:
+///   u8 1 | u64 changed_slot | u64 voters_changed_slot | u8 change_pending | u8 count | entries |
+///   u8 count | for each former member: entry | u64 end_slot | u8 removed
 [[nodiscard]] std::string EncodeMembers(const Members& members);
 [[nodiscard]] std::optional<Members> DecodeMembers(std::string_view bytes);
 

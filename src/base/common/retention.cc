@@ -10,7 +10,7 @@ constexpr std::uint8_t kRetentionFormat = 1;
 constexpr unsigned kUntilCompactedFlag = 1;
 constexpr unsigned kDropHashesFlag = 2;
 
-/// A reader behind the first byte; empty unless the request is such a record of a known format.
+/// Returns a reader after the format byte, or nullopt if the op, client or format is wrong.
 std::optional<Reader> FieldsOfRecord(const Request& request, Op op) {
   Reader r(request.value);
   return request.op == op && request.client == 0 && r.U8() == kRetentionFormat ? std::optional(r)

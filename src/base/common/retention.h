@@ -1,9 +1,9 @@
 #pragma once
-// The records by which a cluster prunes its chain. They need cluster version 3, and have client 0.
+// The records that control pruning of the chain. They need cluster version 3 and have client 0.
 //
 //   kRetain      u8 1 | u64 seconds; 0: no period | u8 flags: 1 until compacted, 2 drop hashes
-//   kCheckpoint  u8 1 | u8 ordered
-//   kPrune       u8 1 | u64 slot of the checkpoint | 32 its digest | u64 revision there | u8 imported
+//   kCheckpoint  u8 1 | u8 forced
+//   kPrune       u8 1 | u64 checkpoint slot | 32 digest | u64 revision at that slot | u8 imported
 
 #include <cstdint>
 #include <optional>
@@ -15,15 +15,15 @@
 
 namespace cairn {
 
-/// The longest period: 100 years.
+/// The longest retention period: 100 years.
 inline constexpr std::uint64_t kMaxRetainSeconds = std::uint64_t{36'500} * 24 * 3600;
 
 /// Which blocks a cluster keeps.
 struct RetentionPolicy {
   enum class Kind : std::uint8_t {
-    kAll = 0,        ///< All. Only an admin's order prunes.
-    kCompacted = 1,  ///< Those that no client has compacted past.
-    kPeriod = 2,     ///< Those of the last one to two periods.
+    kAll = 0,        ///< All blocks, unless an admin prunes them.
+    kCompacted = 1,  ///< Blocks that no client has compacted past.
+    kPeriod = 2,     ///< Blocks of the last one to two periods.
   };
   Kind kind = Kind::kAll;
   std::uint64_t seconds = 0;  ///< kPeriod: 1 to kMaxRetainSeconds; otherwise 0.
@@ -32,44 +32,45 @@ struct RetentionPolicy {
   friend bool operator==(const RetentionPolicy&, const RetentionPolicy&) = default;
 };
 
-/// Usage unless the kind is known and the seconds fit it.
+/// Returns kUsage if the kind is unknown or `seconds` is invalid for it.
 [[nodiscard]] Status CheckPolicy(const RetentionPolicy& policy);
-/// As a person types it: "all", "compacted", "90s", "12h", "30d". It does not mention drop_hashes.
+/// Formats the policy as a user types it ("all", "compacted", "90s", "30d"), without drop_hashes.
 [[nodiscard]] std::string NameOfPolicy(const RetentionPolicy& policy);
-/// The fields of kRetain behind its first byte. ReadPolicy returns nothing if they are no policy.
+/// Writes the fields of kRetain that follow its first byte.
 void WritePolicy(const RetentionPolicy& policy, Writer* writer);
+/// Reads what WritePolicy wrote. Returns nullopt if the policy is invalid.
 [[nodiscard]] std::optional<RetentionPolicy> ReadPolicy(Reader* reader);
 
-/// Requires: CheckPolicy.
+/// Requires: CheckPolicy accepts the policy.
 [[nodiscard]] Request RetainRequest(const RetentionPolicy& policy, const Author& author = {});
-/// Empty unless the request is a well-formed kRetain.
+/// Returns nullopt unless the request is a well-formed kRetain.
 [[nodiscard]] std::optional<RetentionPolicy> RetainOf(const Request& request);
 
-/// Each node takes a checkpoint after the block of this record, which has no other request.
+/// Makes every node take a checkpoint after this record's block, which holds no other request.
 struct CheckpointRecord {
-  bool ordered = false;  ///< An admin wants the blocks below it pruned, whatever the policy says.
+  bool ordered = false;  ///< An admin asked to prune the earlier blocks, regardless of the policy.
 
   friend bool operator==(const CheckpointRecord&, const CheckpointRecord&) = default;
 };
 [[nodiscard]] Request CheckpointRequest(const CheckpointRecord& record = {},
                                         const Author& author = {});
-/// Empty unless the request is a well-formed kCheckpoint.
+/// Returns nullopt unless the request is a well-formed kCheckpoint.
 [[nodiscard]] std::optional<CheckpointRecord> CheckpointOf(const Request& request);
 
 /// A quorum has this checkpoint, so each node may drop the blocks below it.
 struct PruneRecord {
   Slot slot = 0;
   Hash digest = {};
-  Revision revision = 0;  ///< Of the store after the block at that slot.
-  bool imported = false;  ///< The checkpoint's state was given; no blocks replay to it.
+  Revision revision = 0;  ///< The store's revision after the block at `slot`.
+  bool imported = false;  ///< The state was imported, so no replay of blocks reproduces it.
 
   friend bool operator==(const PruneRecord&, const PruneRecord&) = default;
 };
 [[nodiscard]] Request PruneRequest(const PruneRecord& record, const Author& author = {});
-/// Empty unless the request is a well-formed kPrune. It may still have no effect (core/kv/retention.h).
+/// Returns nullopt unless the request is a well-formed kPrune. Even a well-formed record may have
+/// no effect (core/kv/retention.h).
 [[nodiscard]] std::optional<PruneRecord> PruneOf(const Request& request);
 
-/// Whether the operation is one of these three.
 [[nodiscard]] constexpr bool IsOfRetention(Op op) {
   return op == Op::kRetain || op == Op::kCheckpoint || op == Op::kPrune;
 }

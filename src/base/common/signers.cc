@@ -14,7 +14,7 @@ constexpr std::uint8_t kRegroupingVersion = 3;
 constexpr std::uint8_t kRecoveryFlag = 1;
 constexpr std::uint32_t kEntryBytes = 4 + 8 + 32;
 
-// The y coordinates, little-endian. The top bit is the sign of x: each of them stands for two keys.
+// The y coordinates, little-endian. The top bit is the sign of x, so each entry covers two keys.
 constexpr std::array<std::string_view, 7> kSmallOrder = {
     "0000000000000000000000000000000000000000000000000000000000000000",
     "0100000000000000000000000000000000000000000000000000000000000000",

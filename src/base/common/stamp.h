@@ -1,6 +1,6 @@
 #pragma once
-// What each frame between nodes says about the memory of its sender and of its receiver.
-// core/replica/fencing/peer_memory.h has the rules.
+// Commit counts that nodes attach to their frames to detect a node whose disk has lost writes, such
+// as a restored copy. core/replica/fencing/peer_memory.h has the rules.
 
 #include <cstdint>
 
@@ -8,21 +8,21 @@
 
 namespace cairn::replica {
 
-/// The state of a node's memory when it sent a message.
+/// The sender's process run and durable progress at the time of a message.
 struct Stamp {
-  std::uint64_t life = 0;     ///< Random, drawn when the process began; 0: none.
-  std::uint64_t commits = 0;  ///< Of its ledger, over all lives of its directory.
-  std::uint64_t began = 0;    ///< The commits with which this life began.
+  std::uint64_t life = 0;     ///< Random, chosen at process start; 0 means none.
+  std::uint64_t commits = 0;  ///< Ledger commits over all runs on this data directory.
+  std::uint64_t began = 0;    ///< The value of `commits` when this run started.
 
   friend bool operator==(const Stamp&, const Stamp&) = default;
 };
 
-/// What a node tells another about the other's earlier lives.
+/// What the sender has seen of the receiver's earlier process runs.
 struct Seen {
-  Incarnation incarnation = 0;  ///< 0: nothing.
-  std::uint64_t accused = 0;    ///< The life that this memory accuses; 0: no suspect is known.
-  std::uint64_t life = 0;       ///< The life with the most commits that was not a suspect.
-  std::uint64_t commits = 0;    ///< The commits of that life.
+  Incarnation incarnation = 0;  ///< 0 if the sender has seen nothing.
+  std::uint64_t accused = 0;    ///< The run that is suspected of having lost commits; 0 if none.
+  std::uint64_t life = 0;       ///< The unsuspected run with the most commits.
+  std::uint64_t commits = 0;    ///< The commit count of `run_id`.
 
   friend bool operator==(const Seen&, const Seen&) = default;
 };

@@ -18,7 +18,7 @@ namespace {
 template <typename T>
 using Owned = std::unique_ptr<T, void (*)(T*)>;
 
-/// For the steps of OpenSSL that need nothing but memory and randomness.
+/// Aborts on failure. For OpenSSL calls that fail only if memory or randomness runs out.
 void Must(bool done) { CAIRN_CHECK(done, "OpenSSL can build a certificate"); }
 
 template <typename T>
@@ -31,10 +31,10 @@ Owned<BIO> SourceOf(const std::string& pem) {
   return Own(::BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), ::BIO_free_all);
 }
 
-/// Without this, a text with a passphrase would make OpenSSL ask the terminal.
-int NoPassphrase(char* /*room*/, int /*size*/, int /*writes*/, void* /*user*/) { return -1; }
+/// Keeps OpenSSL from prompting at the terminal for the passphrase of an encrypted key.
+int NoPassphrase(char* /*buffer*/, int /*size*/, int /*writes*/, void* /*user*/) { return -1; }
 
-/// Null if there is none.
+/// Returns null if the text holds no certificate.
 Owned<X509> CertificateIn(const std::string& pem) {
   return {::PEM_read_bio_X509(SourceOf(pem).get(), nullptr, NoPassphrase, nullptr), ::X509_free};
 }
@@ -63,7 +63,7 @@ std::string StringOf(const ASN1_STRING* string) {
           static_cast<std::size_t>(::ASN1_STRING_length(string))};
 }
 
-/// The 4 or 16 bytes of an IP address, without its zone; empty for a name.
+/// Returns the 4 or 16 bytes of an IP address without its zone, or an empty string for a name.
 std::string AddressBytesOf(const std::string& host) {
   const std::string address = host.substr(0, host.find('%'));
   const bool is_v6 = address.find(':') != std::string::npos;
@@ -104,7 +104,7 @@ Validity ValidityOf(const X509* certificate) {
           UnixTimeOf(::X509_get0_notAfter(certificate))};
 }
 
-/// `issuer` null: the certificate is that of an authority, which signs it itself.
+/// A null `issuer` makes a self-signed CA certificate.
 std::string Certify(const Subject& subject, EVP_PKEY* key, X509* issuer, EVP_PKEY* signing_key) {
   constexpr int kSerialBits = 127;
   const Owned<X509> owned = Own(::X509_new(), ::X509_free);
@@ -142,7 +142,7 @@ std::string Certify(const Subject& subject, EVP_PKEY* key, X509* issuer, EVP_PKE
   if (!subject.hosts.empty()) {
     AddHosts(made, subject.hosts);
   }
-  Must(::X509_sign(made, signing_key, nullptr) > 0);  // with the usual digest of such a key
+  Must(::X509_sign(made, signing_key, nullptr) > 0);  // Uses the key type's default digest.
   return PemBy([made](BIO* sink) { return ::PEM_write_bio_X509(sink, made); });
 }
 

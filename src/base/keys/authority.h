@@ -1,6 +1,6 @@
 #pragma once
-// A certificate authority for one cluster (X.509, RFC 5280; keys on the curve P-256). Certificates and
-// keys are text in PEM. It touches no file and reads no clock.
+// A certificate authority for one cluster (X.509, RFC 5280; P-256 keys). Certificates and keys are
+// passed as PEM text. This code accesses no files and reads no clock.
 
 #include <cstdint>
 #include <memory>
@@ -20,38 +20,39 @@ struct Validity {
   std::int64_t until = 0;
 };
 
-/// What a certificate says.
+/// The contents of a certificate.
 struct Subject {
   std::string name;  ///< The common name: 1 to 64 bytes.
-  /// Names and IP addresses. With some, the certificate is for a server; without, for a client.
+  /// DNS names and IP addresses of a server certificate; empty for a client certificate.
   std::vector<std::string> hosts = {};
   Validity validity = {};
 };
 
 struct CertifiedKey {
   std::string certificate;
-  std::string key;  ///< The private one.
+  std::string key;  ///< The private key.
 };
 
-/// The host as Authority::Read returns it: an IP address in its usual form, or a name in lower case.
+/// Returns the host as Authority::Verify reports it: a canonical IP address or a lower-case name.
 [[nodiscard]] std::string HostInCertificates(const std::string& host);
-/// Returns the names and IP addresses for which one of OpenSSL's certificates is valid.
+/// Returns the DNS names and IP addresses for which an OpenSSL certificate is valid.
 [[nodiscard]] std::vector<std::string> HostsOf(const x509_st* certificate);
 
 class Authority {
  public:
-  /// A new key, and a certificate with which it signs those of servers and clients.
+  /// Generates the key and the self-signed certificate of a new authority.
   [[nodiscard]] static CertifiedKey Found(const std::string& name, Validity validity);
-  /// Takes the first certificate of the text. Usage, with the reason, if there is none, if it is no
-  /// authority's, or if the key is not its key.
+  /// Loads the first certificate in the text, and its key. Returns kUsage if either is unreadable,
+  /// if the certificate is not a CA certificate, or if the key does not match.
   [[nodiscard]] static Result<Authority> Open(const CertifiedKey& texts);
 
   [[nodiscard]] Validity validity() const;
-  /// A new key, and its certificate.
+  /// Generates a key and signs a certificate for it.
   [[nodiscard]] CertifiedKey Issue(const Subject& subject) const;
-  /// Nothing unless the text begins with a certificate that this authority has signed.
+  /// Returns the subject of the first certificate in the text, or nullopt unless this authority
+  /// signed it. Does not check expiry.
   [[nodiscard]] std::optional<Subject> Read(const std::string& certificate) const;
-  /// A new certificate for the key of an old one. Requires: Read accepts the old one.
+  /// Signs a new certificate for the key of `certificate`. Requires: Verify accepts `certificate`.
   [[nodiscard]] std::string Renew(const std::string& certificate, const Subject& subject) const;
 
  private:

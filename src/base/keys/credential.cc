@@ -12,7 +12,7 @@
 namespace cairn::keys {
 namespace {
 
-/// What the unit's SetCredential puts in the place of a missing file. Every key is longer.
+/// The placeholder that the unit's SetCredential supplies for a missing file. Every key is longer.
 constexpr std::string_view kNoCredential = "none";
 
 }  // namespace

@@ -1,6 +1,6 @@
 #pragma once
-// The keys of links: a pair for Curve25519 (RFC 7748), as ZeroMQ's CURVE uses it. The public half
-// names a node or a client; who holds the secret half is that node or client.
+// Curve25519 key pairs (RFC 7748) for links that use ZeroMQ's CURVE. The public key identifies a
+// node or a client, and the secret key authenticates it.
 
 #include <array>
 #include <compare>
@@ -15,21 +15,21 @@ namespace cairn::keys {
 
 inline constexpr std::size_t kKeyBytes = 32;
 
-/// Lets libsodium find its source of randomness and the fastest code for this processor. Every entry
-/// of the program and of the client library calls this; only the first call has an effect.
+/// Initializes libsodium's randomness and its processor-specific code. Every entry point of the
+/// binary and the client library calls this; only the first call has an effect.
 void InitSodium();
 
 struct PublicKey {
   std::array<std::uint8_t, kKeyBytes> bytes{};
 
   friend auto operator<=>(const PublicKey&, const PublicKey&) = default;
-  /// Base64 (RFC 4648), 44 characters.
+  /// Returns 44 characters of base64 (RFC 4648).
   [[nodiscard]] std::string Text() const;
 };
-/// Nothing if the text is not what PublicKey::Text returns for some key.
+/// Reverses PublicKey::ToBase64. Returns nullopt for any other text.
 [[nodiscard]] std::optional<PublicKey> ParsePublicKey(std::string_view text);
 
-/// The memory is wiped when it is freed.
+/// A secret key, which is wiped from memory on destruction.
 class SecretKey {
  public:
   SecretKey() = default;
@@ -47,10 +47,10 @@ struct LinkKeys {
 };
 [[nodiscard]] LinkKeys NewLinkKeys();
 
-/// A secret for clients that speak HTTP: 64 hexadecimal digits.
+/// Returns a random secret for an HTTP client, as 64 hexadecimal digits.
 [[nodiscard]] std::string NewToken();
 
-/// How the chain names the holder of a key: by the first 16 bytes of the key.
+/// Returns the first 16 bytes of the key, which identify its holder in the chain.
 [[nodiscard]] Author AuthorOf(const PublicKey& key);
 
 }  // namespace cairn::keys

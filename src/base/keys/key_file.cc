@@ -27,12 +27,12 @@ std::string SecretText(const SecretKey& key) {
   return text::Base64({reinterpret_cast<const char*>(key.bytes.data()), key.bytes.size()});
 }
 
-/// The lines that are neither empty nor comments. No message shows them: they may be secret.
+/// Reads the lines that are not blank or comments. They may be secret, so no error may quote them.
 class Fields {
  public:
   explicit Fields(std::string_view bytes) : reader_(bytes) {}
 
-  /// Empty at the end.
+  /// Returns an empty string at the end of the file.
   std::string_view NextLine() {
     for (++number_; const std::optional<text::Line> line = reader_.Next(); ++number_) {
       if (!text::Trim(line->text).empty() && !text::IsComment(line->text)) {
@@ -41,7 +41,7 @@ class Fields {
     }
     return {};
   }
-  /// The next line must be "field value". Empty if it is not.
+  /// Returns the value if the next line is "field value", otherwise an empty string.
   std::string_view Take(std::string_view field) {
     const std::string_view line = NextLine();
     const std::size_t space = std::min(line.find_first_of(" \t"), line.size());
@@ -49,7 +49,6 @@ class Fields {
   }
   [[nodiscard]] bool AtEnd() { return NextLine().empty() && reader_.error().ok(); }
   [[nodiscard]] const Status& error() const { return reader_.error(); }
-  /// Of the line that was taken last.
   [[nodiscard]] std::size_t number() const { return number_; }
 
  private:
@@ -57,7 +56,7 @@ class Fields {
   std::size_t number_ = 0;
 };
 
-/// False if the next line is not this field with a key.
+/// Returns false unless the next line holds this field with a valid key.
 bool TakeKey(std::string_view field, Fields* fields, PublicKey* key) {
   const std::optional<PublicKey> taken = ParsePublicKey(fields->Take(field));
   *key = taken.value_or(PublicKey());
@@ -72,8 +71,8 @@ bool TakeSecret(std::string_view field, Fields* fields, SecretKey* key) {
   return right;
 }
 
-/// The public halves must be those of the secret ones: else nobody would accept the key, and no
-/// message would say why.
+/// Checks the public keys against the secret keys. With a mismatch, peers would reject the key
+/// without any explanation.
 bool Agrees(const KeyFile& keys) {
   PublicKey link;
   crypto_scalarmult_base(link.bytes.data(), keys.link.secret.bytes.data());
@@ -111,8 +110,8 @@ bool IsOursOrRoots(const struct stat& info) {
   return info.st_uid == ::geteuid() || info.st_uid == 0;
 }
 
-/// systemd's credentials and the secrets of Kubernetes have mode 0440. No umask gives that mode, so
-/// somebody has chosen the group; 0640 is what a copy gets by accident.
+/// Also accepts 0440, the mode of systemd credentials and Kubernetes secrets. No umask yields that
+/// mode, so the group access is deliberate, whereas a copy gets 0640 by accident.
 bool IsPrivate(mode_t mode) { return (mode & 077) == 0 || (mode & 0777) == 0440; }
 
 Status CheckAccess(int file, const std::string& path) {

@@ -1,6 +1,6 @@
 #pragma once
-// A key file: the identity of one node or client. Who can read it can speak as its owner, so only
-// the owner may read it (mode 0600 or 0400), or also its group (0440). Text, one field a line:
+// A key file holds the identity of one node or client. Anyone who can read it can impersonate its
+// owner, so its mode must be 0600, 0400 or 0440. It is text with one field per line:
 //
 //   cairn-key 1                 the format's version
 //   name node1
@@ -26,17 +26,17 @@ struct KeyFile {
   SecretKey signing_seed;
 };
 
-/// A new identity. The name has 1 to 64 letters, digits, '.', '-', '_' and '@'.
+/// Generates new keys under the given name.
 [[nodiscard]] KeyFile NewKeyFile(const std::string& name);
-/// Usage if it is no such name.
+/// Returns kUsage unless the name consists of 1 to 64 letters, digits, '.', '-', '_' and '@'.
 [[nodiscard]] Status CheckName(std::string_view name);
-/// Also refuses a name that looks like a token, because names are written to files and logs.
+/// Like CheckName, but also rejects a name that looks like a token: names appear in files and logs.
 [[nodiscard]] Status CheckNewName(std::string_view name);
 
-/// Reads a key file. Usage, with what to do, if it does not exist, is no key file, or is open to
-/// others, or if it or a symbolic link in its place belongs neither to this user nor to root.
+/// Reads a key file. Returns kUsage if the file is missing, malformed or accessible to others, or
+/// if the file or a symbolic link at `path` belongs to neither this user nor root.
 [[nodiscard]] Result<KeyFile> LoadKeyFile(const std::string& path);
-/// Creates the file with mode 0600. Usage if there is one already: a lost key can't be made again.
+/// Creates the file with mode 0600. Returns kUsage if it exists: a lost key can't be recreated.
 [[nodiscard]] Status SaveKeyFile(const std::string& path, const KeyFile& keys);
 
 }  // namespace cairn::keys

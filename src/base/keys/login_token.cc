@@ -10,7 +10,7 @@
 namespace cairn::keys {
 namespace {
 
-/// Encrypts or decrypts in place. The nonce can be constant, because each key encrypts only one password.
+/// Encrypts or decrypts in place. A constant nonce is safe because each key encrypts one password.
 void ApplyLoginCipher(const Hash& password_hash, std::string* text) {
   InitSodium();
   std::array<unsigned char, crypto_stream_KEYBYTES> key{};

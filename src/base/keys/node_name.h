@@ -1,5 +1,5 @@
 #pragma once
-// The names under which the nodes have their keys and certificates: node1 to node9.
+// Recognizes the names node1 to node9, which are reserved for the keys and certificates of nodes.
 
 #include <string_view>
 

@@ -30,7 +30,7 @@ Result<std::string> ReadPem(const std::string& path) {
     if (const std::size_t begin = bare.find("-----BEGIN");
         bare.starts_with("-----END") && begin != std::string::npos) {
       const std::size_t end = bare.rfind('-', begin - 1) + 1;
-      bare.replace(end, begin - end, "\n");  // A space or a UTF-8 mark may lie between them.
+      bare.replace(end, begin - end, "\n");  // Drops a space or byte order mark between them.
     }
     pem.append(bare).push_back('\n');
   }

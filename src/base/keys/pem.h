@@ -7,8 +7,8 @@
 
 namespace cairn::keys {
 
-/// Returns the text of a file of up to 1 MiB, without comments and without indentation, which would make
-/// OpenSSL skip a block. The message of an error is the reason, without the path.
+/// Reads a file of up to 1 MiB and strips comments and indentation, which would make OpenSSL skip a
+/// block. Error messages do not include the path.
 [[nodiscard]] Result<std::string> ReadPem(const std::string& path);
 
 }  // namespace cairn::keys

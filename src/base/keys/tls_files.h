@@ -1,16 +1,16 @@
 #pragma once
-// Where the certificate of an HTTP server is.
+// The paths of an HTTP server's TLS certificate, key and client authorities.
 
 #include <string>
 
 namespace cairn::keys {
 
-/// PEM files. Without a certificate, HTTP is served in the clear.
+/// All files are PEM. Without a certificate, HTTP is served unencrypted.
 struct TlsFiles {
-  std::string certificate;  ///< The server's, followed by those that lead to its authority.
+  std::string certificate;  ///< The server's certificate, followed by any intermediates.
   std::string key;
-  std::string client_ca =
-      {};  ///< The authorities of clients' certificates; empty: none is asked for.
+  /// The CAs that sign client certificates. If empty, clients are not asked for a certificate.
+  std::string client_ca = {};
 
   [[nodiscard]] bool any() const { return !certificate.empty(); }
 };

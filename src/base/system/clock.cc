@@ -41,8 +41,8 @@ Micros WallNow() { return Now(CLOCK_REALTIME); }
 
 std::uint64_t RandomBits() {
   std::uint64_t bits = 0;
-  // The kernel returns up to 256 bytes completely or not at all. A process that went on without
-  // randomness could be taken for another one.
+  // Reads of up to 256 bytes are never partial. Failure is fatal, because a process without random
+  // ids could be mistaken for another process.
   ssize_t got = -1;
   do {
     got = ::getrandom(&bits, sizeof bits, 0);

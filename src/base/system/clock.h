@@ -7,14 +7,14 @@
 
 namespace cairn::system {
 
-/// Microseconds since an arbitrary start; never goes back. It goes on while the machine is suspended,
-/// as the time of a lease does.
+/// Returns microseconds since an arbitrary start. Never decreases, and keeps running while the
+/// machine is suspended, because leases must expire then too.
 [[nodiscard]] Micros MonotonicNow();
-/// Processor time that this thread has used.
+/// Returns the CPU time that the calling thread has used.
 [[nodiscard]] Micros ThreadTime();
-/// Ends a piece of this thread's work when it has taken `limit` of processor time since the first
-/// question, or a little more than half of it. ThreadTime costs a system call, so the first half is
-/// measured by the monotonic clock, which runs at least as fast.
+/// Limits the CPU time of a task on one thread, counted from the first IsExhausted call. The budget
+/// runs out after between half and all of `limit`: ThreadCpuTime costs a system call, so the first
+/// half is measured with the monotonic clock, which runs at least as fast.
 class WorkLimit {
  public:
   explicit WorkLimit(Micros limit) : half_(limit / 2) {}
@@ -22,12 +22,12 @@ class WorkLimit {
 
  private:
   Micros half_;
-  Micros first_until_ = 0;  // by the monotonic clock; 0: there was no question yet
-  Micros until_ = 0;        // by the thread's; 0: it was not read yet
+  Micros first_until_ = 0;  // 0 before the first call.
+  Micros until_ = 0;        // 0 during the first half.
 };
-/// Microseconds since the Unix epoch; may jump.
+/// Returns microseconds since the Unix epoch. This clock may jump.
 [[nodiscard]] Micros WallNow();
-/// 64 random bits from the kernel.
+/// Returns 64 random bits from the kernel.
 [[nodiscard]] std::uint64_t RandomBits();
 
 }  // namespace cairn::system

@@ -12,7 +12,7 @@ namespace cairn::system {
 void HoldStandardDescriptors() {
   for (int standard = STDIN_FILENO; standard <= STDERR_FILENO; ++standard) {
     if (::fcntl(standard, F_GETFD) < 0 && errno == EBADF) {
-      // The system assigns the lowest free number: this one, because those below are taken.
+      // open() returns the lowest free descriptor, and all below `standard` are in use.
       const int opened = ::open("/dev/null", standard == STDIN_FILENO ? O_WRONLY : O_RDONLY);
       CAIRN_CHECK(opened == standard, "a closed standard descriptor can be opened to /dev/null");
     }

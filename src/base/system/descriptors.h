@@ -1,12 +1,11 @@
 #pragma once
-// The three standard descriptors of every process: standard input, output and error.
+// Protects the descriptors of standard input, output and error from reuse.
 
 namespace cairn::system {
 
-/// Opens those of the three that are closed, so that no file that is opened later gets their
-/// numbers: a log line in a data file would destroy it. They are opened to /dev/null in the wrong
-/// direction, so that reading from the input and writing to the output fail as before. Must be
-/// called before anything else is opened.
+/// Opens /dev/null on each standard descriptor that is closed. Otherwise a data file could get that
+/// number and be corrupted by a log line. Each is opened in the wrong direction, so reads and
+/// writes still fail. Must be called before anything else is opened.
 void HoldStandardDescriptors();
 
 }  // namespace cairn::system

@@ -1,5 +1,5 @@
 #pragma once
-// Reads and writes whole files. The streams of the standard library can't tell an error from the end of
+// Reads and writes whole files. Standard library streams can't distinguish an error from the end of
 // the input, and can't make a file durable.
 
 #include <sys/types.h>
@@ -32,9 +32,9 @@ class FileDescriptor {
   int fd_ = -1;
 };
 
-/// All bytes up to the end, or the first `most`. Other, with the system's message, if a read fails.
+/// Reads to the end of the input, up to `max_bytes`. Returns kOther if a read fails.
 [[nodiscard]] Result<std::string> ReadAll(int descriptor, std::size_t most);
-/// Like ReadAll, but for all bytes after the first one it waits 20 ms at most.
+/// Like ReadAll, but once it has some bytes it waits for more only until 20 ms after the call.
 [[nodiscard]] Result<std::string> ReadSome(int descriptor, std::size_t most);
 
 /// A failed system call. Each caller builds its own message from it.
@@ -50,15 +50,17 @@ struct FileError {
 
 /// Writes all of the bytes at the offset, and does not sync. Returns 0 or an errno.
 [[nodiscard]] int WriteAt(int descriptor, std::string_view bytes, std::size_t offset);
-/// Makes the names in a directory durable. Succeeds on file systems that can't, such as some network shares.
+/// Makes a directory's entries durable. Succeeds if the file system does not support this, as with
+/// some network shares.
 [[nodiscard]] FileError SyncDirectory(const std::string& path);
-/// Makes the name of a new or renamed file or folder durable, if this user can open the folder around it.
+/// Makes the directory entry of a new or renamed file or folder durable. Ignores errors.
 void SyncName(const std::string& path);
-/// Creates, writes and syncs a new file. `mode` overrides the umask; without it, only the owner has access.
+/// Creates, writes and syncs a new file. `mode` overrides the umask; the default is owner-only.
 [[nodiscard]] FileError CreateFile(const std::string& path, std::string_view content,
                                    std::optional<mode_t> mode);
-/// Replaces `path` atomically and durably: creates `temporary`, renames it unless `approve` returns false,
-/// and syncs the directory. After an error in that last step, the file has been replaced. Deletes nothing.
+/// Replaces `path` atomically and durably: creates `temporary`, renames it unless `approve` returns
+/// false, and syncs the directory. If only that sync fails, the file has been replaced. Never
+/// deletes `temporary`.
 [[nodiscard]] FileError ReplaceFile(const std::string& path, const std::string& temporary,
                                     std::string_view content, std::optional<mode_t> mode = {},
                                     const std::function<bool()>& approve = {});

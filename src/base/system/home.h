@@ -1,6 +1,6 @@
 #pragma once
-// Paths in the home folder. A shell leaves a tilde alone in `--data=~/x`, and nobody expands it in a
-// file of settings.
+// Resolves paths in the user's home directory. Shells do not expand the tilde in `--data=~/x`, and
+// nothing expands it in a configuration file.
 
 #include <string>
 
@@ -8,12 +8,13 @@
 
 namespace cairn::system {
 
-/// Replaces a leading `~/` by $HOME. If only the literal path exists below `base`, returns that path,
-/// because it may hold a node's data. Returns kUsage if both exist, if $HOME is not set, or for `~user`.
+/// Replaces a leading `~/` with $HOME. If only the literal path exists below `base`, returns that
+/// path, because it may hold a node's data. Returns kUsage if both paths exist, if $HOME is not
+/// set, or for `~user`.
 [[nodiscard]] Result<std::string> ExpandHome(const std::string& path,
                                              const std::string& base = ".");
 
-/// $XDG_STATE_HOME/cairn/NAME, else ~/.local/state/cairn/NAME; empty if the environment has neither.
+/// Returns $XDG_STATE_HOME/cairn/NAME, else $HOME/.local/state/cairn/NAME, else an empty string.
 [[nodiscard]] std::string StateDirectory(const std::string& name);
 
 }  // namespace cairn::system

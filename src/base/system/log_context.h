@@ -1,6 +1,6 @@
 #pragma once
-// The fields of a log line besides its text: the nodes that it is about, and its emphasis at a terminal.
-// Most lines reach the log through callbacks that take only a string, so the logging thread holds the fields.
+// Attributes of log lines: the nodes that a line concerns, and its emphasis on a terminal. They are
+// thread-local because most lines pass through callbacks that take only a string.
 
 #include <cstdint>
 #include <initializer_list>
@@ -11,7 +11,7 @@
 
 namespace cairn::system {
 
-/// While this object lives, the lines that its thread logs are about these nodes. Invalid ids, such as 0, are ignored.
+/// Tags the lines that this thread logs in this scope with nodes. Ignores invalid ids, such as 0.
 class LogPeer {
  public:
   LogPeer(std::initializer_list<NodeId> nodes) : outer_(current_) {
@@ -24,7 +24,7 @@ class LogPeer {
   LogPeer(const LogPeer&) = delete;
   LogPeer& operator=(const LogPeer&) = delete;
 
-  /// Returns the nodes of this thread's innermost LogPeer, with bit i set for node i.
+  /// Returns the nodes of this thread's innermost scope, with bit i set for node i.
   [[nodiscard]] static std::uint32_t current() { return current_; }
 
  private:
@@ -34,12 +34,12 @@ class LogPeer {
 
 enum class Emphasis : std::uint8_t {
   kNone,
-  kBold,  ///< The line explains a restart.
-  kDim,  ///< The line has details, such as ports or hashes. A terminal shows it only with --verbose.
+  kBold,     ///< The line explains a restart.
+  kDim,      ///< Details such as ports or hashes, which a terminal shows only with --verbose.
   kSummary,  ///< The line replaces dim lines, and appears only where those are hidden.
 };
 
-/// While this object lives, the lines of level info that its thread logs have this emphasis.
+/// Sets the emphasis of the info lines that this thread logs in this scope.
 class LogEmphasis {
  public:
   explicit LogEmphasis(Emphasis emphasis) : outer_(std::exchange(current_, emphasis)) {}

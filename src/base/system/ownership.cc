@@ -19,7 +19,7 @@ bool IsOfAStranger(const std::string& path) {
 }
 
 void GiveToFolderOwner(const std::string& path) {
-  // Both steps use one descriptor, so that the user can't redirect the second step to another folder.
+  // fstat and fchownat share a descriptor, so the user can't swap the folder between them.
   const std::filesystem::path file(path);
   const FileDescriptor folder(::open(file.parent_path().c_str(), O_PATH | O_CLOEXEC));
   struct stat owner{};

@@ -1,23 +1,22 @@
 #pragma once
-// Who owns a file: whether it can be trusted, and what root must do in the home folder of another user.
+// Checks file ownership for trust, and preserves it when root writes to a user's home directory.
 
 #include <string>
 #include <system_error>
 
 namespace cairn::system {
 
-/// Whether everybody may write the folder of `path`, as with /tmp, and `path` belongs neither to this
-/// user nor to root. The owner of a symbolic link counts, not that of its target. Requires: `path`
-/// has a folder.
+/// Returns true if `path` is in a world-writable folder, such as /tmp, and belongs to neither this
+/// user nor root. Does not follow a symbolic link. Requires: `path` has a folder component.
 [[nodiscard]] bool IsOfAStranger(const std::string& path);
 
-/// If this process is root, gives `path` to the owner of its folder. `sudo -E` keeps the user's $HOME, and
-/// that user must be able to read and replace what root creates there.
+/// If running as root, makes the owner of the parent folder own `path`. `sudo -E` keeps the user's
+/// $HOME, and that user must be able to read and replace what root creates there.
 void GiveToFolderOwner(const std::string& path);
-/// Creates a directory and its missing parents, and calls GiveToFolderOwner for each new directory.
+/// Creates a directory and its missing parents, and calls ChownToFolderOwner on each new one.
 std::error_code CreateDirectoriesForOwner(const std::string& path);
-/// Returns a clause with the next step if root owns the folder of `path` and this user can't write it.
-/// Otherwise returns an empty string.
+/// Returns advice to append to an error message if root owns the folder of `path` and this user
+/// can't write to it. Otherwise returns an empty string.
 [[nodiscard]] std::string AdviceIfRootOwns(const std::string& path);
 
 }  // namespace cairn::system

@@ -1,5 +1,5 @@
 #pragma once
-// One line on a terminal that shows how far a long piece of work is. Short work shows nothing.
+// A terminal line that shows the progress of a long task. Short tasks show nothing.
 
 #include <cstdint>
 #include <functional>
@@ -12,16 +12,16 @@ namespace cairn::system {
 
 class Progress {
  public:
-  /// `terminal` is not owned; null: nothing is shown.
+  /// Does not own `terminal`. If it is null, nothing is shown.
   explicit Progress(std::ostream* terminal, Micros every = kSecond / 4);
   /// Erases the line.
   ~Progress();
   Progress(const Progress&) = delete;
   Progress& operator=(const Progress&) = delete;
 
-  /// Standard error if it is a terminal, else null.
+  /// Returns standard error if it is a terminal, otherwise null.
   [[nodiscard]] static std::ostream* Terminal();
-  /// Calls `line` only when it is time for a new one. The percentage is left out if `all` is 0.
+  /// Redraws the line, and calls `line`, at most once per interval. No percentage if `total` is 0.
   void Show(std::uint64_t done, std::uint64_t all, const std::function<std::string()>& line);
   void Erase();
 

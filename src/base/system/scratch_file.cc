@@ -45,7 +45,7 @@ Status ScratchFile::Failure(const char* what, int error) const {
 
 Status ScratchFile::Open() {
   file_ = FileDescriptor(::open(folder_.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600));
-  if (!file_.valid() && errno == EOPNOTSUPP) {  // The file system has no files without a name.
+  if (!file_.valid() && errno == EOPNOTSUPP) {  // The file system lacks O_TMPFILE.
     std::string path = folder_ + "/scratch-XXXXXX";
     file_ = FileDescriptor(::mkostemp(path.data(), O_CLOEXEC));
     if (file_.valid()) {
@@ -71,7 +71,7 @@ Status ScratchFile::Flush() {
   if (const int error = WriteAt(file_.get(), pending_, written_); error != 0) {
     return Failure("write", error);
   }
-  // Gigabytes that wait to be written would delay the syncs of others on this disk.
+  // Start writeback, because gigabytes of dirty pages would delay other syncs on this disk.
   constexpr unsigned kFlags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE;
   if (::sync_file_range(file_.get(), 0, 0, kFlags) != 0 && (errno == EIO || errno == ENOSPC)) {
     return Failure("write", errno);

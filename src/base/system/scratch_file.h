@@ -1,6 +1,6 @@
 #pragma once
-// Bytes that are written once and read again, and may be too many for memory. They go to a file without a
-// name, so the space comes back however the process ends. A few MiB need no file at all.
+// Append-only temporary storage for data that may not fit in memory. The file is unlinked, so its
+// space is freed however the process ends. The first few MiB are buffered and need no file.
 
 #include <cstdint>
 #include <span>
@@ -13,16 +13,16 @@
 
 namespace cairn::system {
 
-/// Its functions wait for the disk, and so does its destructor. After an error it is of no use.
+/// All methods and the destructor may block on the disk. The object is unusable after an error.
 class ScratchFile {
  public:
-  /// `spared`: bytes that stay free on the disk of `folder`.
+  /// Always leaves `reserve_bytes` free on the disk that holds `folder`.
   ScratchFile(std::string folder, std::uint64_t spared)
       : folder_(std::move(folder)), spared_(spared) {}
 
-  /// Full if the disk lacks room. Other if the file can't be made or written.
+  /// Returns kFull if the disk lacks space, or kOther if the file can't be created or written.
   [[nodiscard]] Status Append(std::string_view bytes);
-  /// Fills the buffer. Requires: these bytes were appended.
+  /// Fills the buffer. Requires: the whole range has been appended.
   [[nodiscard]] Status Read(std::uint64_t offset, std::span<char> buffer) const;
   [[nodiscard]] std::uint64_t bytes() const { return written_ + pending_.size(); }
 
@@ -35,13 +35,13 @@ class ScratchFile {
   const std::uint64_t spared_;
   FileDescriptor file_;
   std::uint64_t written_ = 0;
-  std::string pending_;  // the bytes behind those in the file
+  std::string pending_;  // Appended, but not yet written to the file.
 };
 
-/// $TMPDIR, or else /var/tmp, which is on a disk.
+/// Returns $TMPDIR, or else /var/tmp, which is backed by a disk.
 [[nodiscard]] std::string ScratchFolder();
 
-/// Fills the buffer from the offset on. Returns 0 or an errno; ENODATA if the file ends too early.
+/// Fills the buffer from `offset`. Returns 0 or an errno, which is ENODATA at the end of the file.
 [[nodiscard]] int ReadAt(int fd, std::uint64_t offset, std::span<char> buffer);
 
 }  // namespace cairn::system

@@ -9,13 +9,13 @@
 
 namespace cairn::system {
 
-/// Returns true if nothing exists at the path, and it looks like a secret. Pass the path as it was typed.
+/// Returns true if the path looks like a secret and does not exist. Pass the path as it was typed.
 [[nodiscard]] inline bool IsMissingSecret(const std::string& path) {
   std::error_code error;
   return MayBeSecret(path) && !std::filesystem::exists(path, error);
 }
 
-/// Returns `shown`, the form of `path` for a message, or a placeholder if IsMissingSecret(path).
+/// Returns `shown`, the display form of `path`, or a placeholder if IsSecretGivenAsPath(path).
 [[nodiscard]] inline std::string ShownPath(const std::string& path, const std::string& shown) {
   return IsMissingSecret(path) ? std::string("the given path ") + kHiddenSecret : shown;
 }

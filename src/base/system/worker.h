@@ -1,6 +1,6 @@
 #pragma once
-// One thread with a queue of jobs, for work that an event loop must not wait for. Give each long job a
-// worker of its own, and declare the worker after the members that its jobs use.
+// A background thread with a job queue, for work that must not block an event loop. Give each long
+// job its own worker, and declare the worker after the members that its jobs use.
 
 #include <condition_variable>
 #include <deque>
@@ -18,14 +18,14 @@ class Worker {
   Worker(const Worker&) = delete;
   Worker& operator=(const Worker&) = delete;
 
-  /// Starts the thread unless it runs. Returns false if the system refuses it.
+  /// Starts the thread if it is not running. Returns false if the thread can't be created.
   [[nodiscard]] bool Start();
-  /// Runs and destroys the job on the thread, after all earlier jobs. Starts the thread if necessary, and
-  /// throws std::system_error if the system refuses it.
+  /// Runs and destroys the job on the thread, after all earlier jobs. Starts the thread if needed,
+  /// and throws std::system_error if that fails.
   void Post(std::function<void()> job);
   /// Waits until every job has finished.
   void Await();
-  /// After it has returned false, the caller may read what the jobs have written.
+  /// Returns true while a job is queued or running. After false, the jobs' writes are visible.
   [[nodiscard]] bool IsBusy() const;
   [[nodiscard]] bool started() const { return thread_.joinable(); }
 

@@ -7,7 +7,7 @@
 namespace cairn::text {
 namespace {
 
-/// Returns the shortest exact form. Queries match bucket bounds as text, so the form must not change.
+/// Returns the shortest exact form. Queries match bucket bounds as text, so it must not change.
 std::string SampleText(double value) {
   std::array<char, 32> digits{};
   const auto format =

@@ -1,5 +1,5 @@
 #pragma once
-// Histograms, and Prometheus' text format, version 0.0.4.
+// Histograms, and a writer for the Prometheus text format, version 0.0.4.
 
 #include <atomic>
 #include <cstdint>
@@ -13,14 +13,14 @@ namespace cairn::text {
 inline constexpr const char* kGauge = "gauge";
 inline constexpr const char* kCounter = "counter";
 
-/// A histogram. One thread writes it, and any thread may read it.
+/// One thread may record values, while any thread may read them.
 class Distribution {
  public:
   /// `bounds` are the inclusive upper bounds of all buckets but the last, in ascending order. The
   /// output divides bounds and sum by `per_unit`, for example to turn microseconds into seconds.
   Distribution(std::vector<std::uint64_t> bounds, double per_unit)
       : bounds_(std::move(bounds)), per_unit_(per_unit), counts_(bounds_.size() + 1) {}
-  /// Makes 20 buckets, whose bounds double from `first` on.
+  /// Creates 20 buckets, whose bounds start at `first` and double.
   Distribution(std::uint64_t first, double per_unit);
 
   void Note(std::uint64_t value);
@@ -35,10 +35,10 @@ class Distribution {
 
 struct Label {
   std::string_view name;
-  std::string_view value;  ///< Without quotation marks, backslashes and line feeds.
+  std::string_view value;  ///< Must not contain quotes, backslashes or line feeds.
 };
 
-/// Writes metrics as text. Metrics of one name must follow each other.
+/// Formats metrics as text. Samples of the same metric must be added consecutively.
 class Exposition {
  public:
   void Add(const char* name, const char* help, const char* type, double value,

@@ -26,7 +26,7 @@ std::string Dump(const Json& json) {
   if (text.find('\xc2') == std::string::npos) {
     return text;
   }
-  // JSON allows the control characters from U+0080 to U+009F, and terminals obey them.
+  // JSON allows the control characters U+0080 to U+009F unescaped, but terminals interpret them.
   std::string escaped;
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);

@@ -12,9 +12,9 @@ namespace cairn::text {
 using Json = nlohmann::ordered_json;
 
 [[nodiscard]] Json BytesJson(std::string_view bytes);
-/// What BytesJson has written; nothing if it is neither text nor base64.
+/// Reverses BytesToJson. Returns nullopt for a value of any other shape.
 [[nodiscard]] std::optional<std::string> BytesOf(const Json& json);
-/// One line. Never throws, whatever bytes the strings contain.
+/// Serializes the value on one line. Never throws, even for strings that are not UTF-8.
 [[nodiscard]] std::string Dump(const Json& json);
 
 }  // namespace cairn::text

@@ -46,7 +46,7 @@ struct JsonBuilder final : nlohmann::json_sax<Json> {
   }
   bool parse_error(std::size_t position, const std::string& /*token*/,
                    const Json::exception& error) override {
-    // The library's sentence follows its position, and precedes a copy of the input.
+    // Strip the position before the library's description and the copy of the input after it.
     std::string_view what = error.what();
     what = what.substr(0, std::min(what.find("; last read"), what.find(" parsing '")));
     wrong_at = position - 1;
@@ -89,7 +89,7 @@ Result<Json> ParseJson(std::string_view text, std::size_t* wrong_at, std::size_t
   if (Json::sax_parse(text, &builder)) {
     return root;
   }
-  // An error at the end of the text points just behind its last character.
+  // An error at the end of the text points just past its last character.
   *wrong_at = std::min(builder.wrong_at, text.find_last_not_of(" \t\n") + 1);
   return Status::Usage("invalid JSON: " + builder.why);
 }

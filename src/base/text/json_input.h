@@ -10,11 +10,11 @@
 
 namespace cairn::text {
 
-/// Lists and objects within each other: room for the deepest transaction.
+/// The nesting limit for arrays and objects. It is enough for the deepest transaction.
 inline constexpr std::size_t kMaxJsonDepth = 512;
 
-/// Returns kUsage if the text is not JSON, is too deep, repeats a field in an object, or has more than
-/// `most_values` values. `wrong_at` receives the offset of a syntax error, and 0 for the other errors.
+/// Returns kUsage if the text is not JSON, is too deep, repeats a field in an object, or has more
+/// than `max_values` values. `error_offset` receives a syntax error's offset, or 0 for the others.
 [[nodiscard]] Result<Json> ParseJson(
     std::string_view text, std::size_t* wrong_at,
     std::size_t most_values = std::numeric_limits<std::size_t>::max());

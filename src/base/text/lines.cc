@@ -64,7 +64,7 @@ std::optional<Line> LineReader::Next() {
     return refuse("has a CR without LF; convert the line ends with `tr '\\r' '\\n'`");
   }
   begin_ = searched_ = std::min(searched_ + 1, text_.size());
-  // Files that were put together have a mark in a later line, too.
+  // Concatenated files can have a byte order mark on any line.
   line.remove_prefix(line.starts_with(kMark) ? kMark.size() : 0);
   return Line{line.substr(0, line.find_last_not_of('\r') + 1), ++number_};
 }

@@ -1,8 +1,8 @@
 #pragma once
-// The one reader of text that people type and save: commands, the cluster file, key files, proofs.
-// Text is UTF-8, with or without a byte order mark, and lines end with LF or CR LF. The last line needs
-// no end. A NUL, as in UTF-16, and a CR within a line are errors; other bytes stay as they are, even if
-// they are not UTF-8. Values that are given as files are bytes, and do not pass here.
+// The line reader for all text that people type or save: commands, the cluster file, key files and
+// proofs. Text is UTF-8 with an optional byte order mark. Lines end with LF or CR LF, which the
+// last line may omit. A NUL, as in UTF-16, or a CR within a line is an error; other bytes pass
+// unchanged even if they are not UTF-8. Values given as files are binary and bypass this reader.
 
 #include <cstddef>
 #include <optional>
@@ -13,30 +13,30 @@
 
 namespace cairn::text {
 
-/// Bytes of a line: room for the largest value with an escape for each byte.
+/// The default line limit. It fits the largest value with every byte escaped.
 inline constexpr std::size_t kMaxLineBytes = std::size_t{8} << 20;
 
 struct Line {
-  std::string_view text;   ///< Without its end.
-  std::size_t number = 0;  ///< From 1; 0 for a line that was typed at a prompt.
+  std::string_view text;   ///< Without the line ending.
+  std::size_t number = 0;  ///< Starts at 1; 0 for a line typed at a prompt.
 };
 
-/// Takes bytes in pieces of any size, and holds no more than a piece and a line.
+/// Splits input that arrives in chunks of any size. Buffers at most one chunk and one line.
 class LineReader {
  public:
   LineReader() = default;
-  /// Of a text that is there as a whole.
+  /// Reads from a complete input.
   explicit LineReader(std::string_view bytes);
 
-  /// Replaces kMaxLineBytes. Requires: whole MiB.
+  /// Overrides kMaxLineBytes. Requires: a multiple of 1 MiB.
   void SetLimit(std::size_t line_bytes) { limit_ = line_bytes; }
 
-  /// An empty piece is the end of the input.
+  /// Appends input. An empty chunk marks the end of the input.
   void Add(std::string_view piece);
-  /// Valid until the next Add. Nothing if another piece is needed, or if ended().
+  /// Returns the next line, valid until the next Add, or nullopt if ended() or out of input.
   std::optional<Line> Next();
 
-  /// After Next has returned nothing: no line will follow.
+  /// Returns true if no more lines will follow. Meaningful once Next has returned nullopt.
   [[nodiscard]] bool ended() const { return at_end_ || !error_.ok(); }
   /// Returns kUsage if reading has stopped at a line that is too long or is not text.
   [[nodiscard]] const Status& error() const { return error_; }
@@ -45,23 +45,23 @@ class LineReader {
  private:
   std::size_t limit_ = kMaxLineBytes;
   std::string text_;
-  std::size_t begin_ = 0;     // of the next line in text_
-  std::size_t searched_ = 0;  // no line ends between begin_ and this offset
+  std::size_t begin_ = 0;     // The offset of the next line in text_.
+  std::size_t searched_ = 0;  // No line ends between begin_ and this offset.
   std::size_t number_ = 0;
   bool at_end_ = false;
   Status error_;
 };
 
-/// Without spaces, tabs and ends of lines around it.
+/// Strips leading and trailing spaces, tabs and line endings.
 [[nodiscard]] std::string_view Trim(std::string_view text);
-/// The first character that is no space is #.
+/// Returns true if the first character other than whitespace is #.
 [[nodiscard]] bool IsComment(std::string_view line);
 
-/// The lines, each with LF at its end.
+/// Returns the text with every line ending in LF, or the error of LineReader.
 [[nodiscard]] Result<std::string> PlainText(std::string_view bytes);
-/// The same without spaces around each line, and without empty lines before the first and behind
-/// the last: for forms that have neither, such as proofs. Such a form comes out unchanged, so
-/// signatures are checked on the result, and nothing but the result may be shown or kept.
+/// Like NormalizeLines, but also trims each line and drops leading and trailing blank lines. For
+/// formats without such whitespace, such as proofs, which pass unchanged. Verify signatures on the
+/// result, and show or store only the result.
 [[nodiscard]] Result<std::string> BareText(std::string_view bytes);
 
 }  // namespace cairn::text

@@ -9,13 +9,13 @@
 namespace cairn::text {
 namespace {
 
-/// Bytes that an excerpt shows on each side of the place.
+/// Bytes that an excerpt shows on each side of the error.
 constexpr std::size_t kAround = 60;
 
 /// The last four are the first four in Windows-1252.
 constexpr std::array<std::string_view, 12> kCurlyQuotes = {
     "“", "”", "‘", "’", "„", "‚", "«", "»", "\x93", "\x94", "\x91", "\x92"};
-/// Two spaces that do not break, and three characters without width.
+/// Two no-break spaces and three zero-width characters.
 constexpr std::array<std::string_view, 5> kUnseen = {"\u00a0", "\u202f", "\u200b", "\u2060",
                                                      "\ufeff"};
 /// The first and last character of each range. UTF-8 sorts as code points do.

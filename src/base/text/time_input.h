@@ -1,5 +1,5 @@
 #pragma once
-// A time of day as people write it.
+// Parses timestamps that users type.
 
 #include <optional>
 #include <string_view>
@@ -8,8 +8,9 @@
 
 namespace cairn::text {
 
-/// Microseconds since the Unix epoch, from RFC 3339 ("2026-05-01T12:00:00+02:00") or from what TimeText
-/// writes. Seconds may be left out; the zone may not. Nothing for any other text, or a time before 1970.
+/// Parses RFC 3339 ("2026-05-01T12:00:00+02:00") or the output of TimeText into microseconds since
+/// the Unix epoch. The seconds are optional, but the zone is required. Returns nullopt for any
+/// other text, or for a time before 1970.
 [[nodiscard]] std::optional<Micros> ParseTime(std::string_view text);
 
 }  // namespace cairn::text

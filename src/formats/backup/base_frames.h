@@ -12,12 +12,12 @@
 
 namespace cairn::backup {
 
-/// Gives a checked part. It must be called once for each part, in their order.
+/// Returns a verified part of a base. Must be called once for each part, in order.
 using NextPart = std::function<Result<std::string>(std::size_t number)>;
-/// Keeps a checkpoint, and returns a reader of it. It passes on the errors of `part`.
+/// Stores a checkpoint and returns a reader for it. Propagates the errors of `part`.
 using BaseStore = std::function<Result<checkpoint::FileReader>(const checkpoint::IndexPtr& index,
                                                                const NextPart& part)>;
-/// A BaseStore.
+/// A BaseStore that holds the whole checkpoint in memory.
 [[nodiscard]] Result<checkpoint::FileReader> StoreInMemory(const checkpoint::IndexPtr& index,
                                                            const NextPart& part);
 

@@ -18,7 +18,7 @@ ClusterVersion RaisedBy(const Request& request) {
   return request.op == Op::kVersion ? VersionOf(request).value_or(kFirstVersion) : kFirstVersion;
 }
 
-/// The block that raises the version may also hold requests that this program does not know.
+/// The block that raises the version may also hold requests that this release can't decode.
 ClusterVersion RaisedByUndecodable(std::string_view encoded) {
   ClusterVersion version = kFirstVersion;
   Reader records(encoded);

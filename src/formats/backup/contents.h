@@ -1,5 +1,5 @@
 #pragma once
-// Reads the contents of frames. The client that makes a backup and the reader of files both do that.
+// Decodes the contents of backup frames, both while a backup is made and when it is read.
 
 #include <memory>
 #include <string_view>
@@ -11,15 +11,16 @@
 
 namespace cairn::backup {
 
-/// Like chain::DecodeBlock, but Usage if the block raises the cluster version above this program's.
+/// Like chain::DecodeBlock, but returns kUsage if the block sets an unsupported cluster version.
 [[nodiscard]] Result<BlockPtr> ReadBlock(std::string_view encoded,
                                          std::shared_ptr<Block> spare = nullptr);
-/// Integrity unless the bytes are the index of that base. Usage as for ReadBlock.
+/// Parses a base's index. Returns kIntegrity if it is malformed or its slot or digest differs from
+/// `base`, and kUsage if its cluster version is unsupported.
 [[nodiscard]] Result<checkpoint::IndexPtr> ReadIndexOfBase(std::string_view bytes,
                                                            const BaseName& name);
-/// Whether the block has the kPrune that vouches for that checkpoint.
+/// Returns true if the block has a kPrune request with this checkpoint slot and digest.
 [[nodiscard]] bool VouchesFor(const Block& block, Slot slot, const Hash& digest);
-/// What the note of a head says. Its signatures are not checked.
+/// Parses the head in a signed note, without verifying the signatures.
 [[nodiscard]] Result<chain::Head> ReadHead(std::string_view note);
 
 }  // namespace cairn::backup

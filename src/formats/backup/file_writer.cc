@@ -7,7 +7,6 @@
 namespace cairn::backup {
 namespace {
 
-/// Bytes that are gathered for one call of the sink.
 constexpr std::size_t kFlushBytes = std::size_t{256} << 10;
 
 }  // namespace

@@ -1,6 +1,6 @@
 #pragma once
-// Writes one backup file (formats/backup/format.h). It checks nothing: the caller gives the base, then the blocks in order,
-// and each kept head behind its newest block.
+// Writes one backup file (formats/backup/format.h). It validates nothing: the caller adds the base,
+// then the blocks in order, with each kept head directly after its newest block.
 
 #include <cstdint>
 #include <string>
@@ -11,21 +11,21 @@
 
 namespace cairn::backup {
 
-/// Each function returns the error of the sink. After an error the file must be thrown away.
+/// Methods return the sink's errors. After an error, the file must be discarded.
 class FileWriter {
  public:
   FileWriter(Sink sink, const Start& start);
 
-  /// Begins the base. Each of its parts must follow.
+  /// Begins the base. The caller must then add all its parts.
   Status AddIndex(const checkpoint::Index& index);
   Status AddPart(std::string_view part) { return Add(FrameKind::kBase, part); }
-  /// `encoded`: Block::encoded.
+  /// Takes Block::encoded.
   Status AddBlock(std::string_view encoded) { return Add(FrameKind::kBlock, encoded); }
   Status AddHead(std::string_view note) { return Add(FrameKind::kHead, note); }
-  /// Ends the file and gives the sink the rest. `proof`: FormatProof of chain::ProveHead for the last
-  /// block, under a head of the size last + 1; empty for an archive file.
+  /// Ends the file and flushes it to the sink. `proof` is FormatProof of chain::ProveHead for the
+  /// last block, under a head of size last + 1. It is empty for an archive file.
   Status Finish(std::string_view proof);
-  /// The size of the file so far.
+  /// Returns the size of the file so far.
   [[nodiscard]] std::uint64_t bytes() const { return flushed_ + buffer_.size(); }
 
  private:

@@ -1,22 +1,24 @@
 #pragma once
-// A backup file holds the blocks first..last of a chain, and a signed head that vouches for them.
-// A full backup begins at slot 0, and a base may stand for its first blocks; an incremental one begins behind
-// the file before it. An archive file holds only blocks: the next backup in its series vouches for them.
+// The backup file format. A file holds the blocks first..last of a chain and a signed head that
+// covers them. A full backup starts at slot 0, and a base may replace its first blocks. An
+// incremental backup continues the previous file. An archive file holds only blocks, which the next
+// backup in its series authenticates.
 //
 //   file    "cairnbak" | u8 version=1 | frames
 //   frame   u8 kind | u32 length | bytes | u64 XXH3 of these three, with the seed version - 1
 //
 //   1 start   string name | 32 hash of block 1 | u64 first slot | 32 its parent | u64 last slot
-//   2 base    the first: u64 slot | 32 digest | u64 bytes of the index. Then one for each piece of the index,
-//             and one for each part of the checkpoint (core/checkpoint/index.h)
-//   3 block   as the chain encodes it (core/chain/block_format.h)
-//   4 head    a kept head (core/replica/proofs/heads.h), right behind its newest block, or before the first block
-//   5 proof   of a head whose newest block is the last one (core/chain/proof.h)
-//   6 end     u64 number of frames before it
-//   7 archive the start of an archive file, with the content of 1
+//   2 base    first frame: u64 slot | 32 digest | u64 index length. Then one frame per index chunk
+//             and one per checkpoint part (core/checkpoint/index.h)
+//   3 block   an encoded block (core/chain/block_format.h)
+//   4 head    a kept head (core/replica/proofs/heads.h), directly after its newest block, or
+//             before the file's first block
+//   5 proof   a proof under the head that ends with the last block (core/chain/proof.h)
+//   6 end     u64 number of preceding frames
+//   7 archive the start of an archive file, with the same content as 1
 //
-// All versions keep the form of a frame. So the seed tells a newer file from a changed version byte.
-// docs/internals/backup-format.md has the rules.
+// All versions keep the frame layout, so the seed distinguishes a newer file from a corrupted
+// version byte. See docs/internals/backup-format.md for the rules.
 
 #include <cstddef>
 #include <cstdint>
@@ -44,19 +46,18 @@ enum class FrameKind : std::uint8_t {
   kEnd = 6,
   kArchive = 7,
 };
-/// Bytes of a frame before its content, and behind it.
 inline constexpr std::size_t kFrameFrontBytes = 5;
 inline constexpr std::size_t kFrameBackBytes = 8;
 
-/// The index of a base travels in pieces of this size, in calls and in frames. The last one may be shorter.
+/// A base's index is split into chunks of this size in calls and frames. The last may be shorter.
 inline constexpr std::size_t kIndexPieceBytes = std::size_t{256} << 10;
 [[nodiscard]] constexpr std::uint64_t PiecesOfIndex(std::uint64_t bytes) {
   return (bytes + kIndexPieceBytes - 1) / kIndexPieceBytes;
 }
 
-/// What a file says of itself in its first frame.
+/// The content of a file's first frame.
 struct Start {
-  std::string name = {};  ///< Of the cluster.
+  std::string name = {};  ///< The cluster's name.
   Hash formed = {};       ///< Hash of block 1.
   Slot first = 0;
   Hash parent = {};  ///< Hash of the block before `first`; zero in a full backup.
@@ -66,43 +67,42 @@ struct Start {
   friend bool operator==(const Start&, const Start&) = default;
 };
 
-/// The checkpoint that stands for the blocks up to its slot.
+/// Identifies a base: the checkpoint that replaces the blocks up to its slot.
 struct BaseName {
-  Slot slot = 0;  ///< 0: there is none.
+  Slot slot = 0;  ///< 0 if there is no base.
   Hash digest = {};
   std::uint64_t index_bytes = 0;
 };
 
-/// A head that leads verifiers from one list of signers to the next.
+/// A signed head that lets verifiers move from one list of signers to the next.
 struct KeptHead {
-  Slot size = 0;  ///< It covers the blocks below this slot.
+  Slot size = 0;  ///< The head covers the blocks below this slot.
   std::string note = {};
 
   friend bool operator==(const KeptHead&, const KeptHead&) = default;
 };
 
-/// Takes the next bytes of a file.
+/// Receives the next bytes of a file.
 using Sink = std::function<Status(std::string_view bytes)>;
 
-/// The bytes of one file.
+/// A sequential input stream.
 struct Source {
-  std::string name = {};  ///< For messages.
-  /// Fills the front of the buffer and returns the number of bytes; 0: the file has ended.
+  std::string name = {};  ///< Used in error messages.
+  /// Reads into the buffer and returns the number of bytes read, or 0 at the end.
   std::function<Result<std::size_t>(std::span<char> buffer)> read = {};
 };
-/// A source of bytes in memory.
 [[nodiscard]] Source SourceOf(std::string name, std::string bytes);
 
 [[nodiscard]] std::string EncodeStart(const Start& start);
-/// Integrity if the bytes are not what EncodeStart returns for a possible file.
+/// Reverses EncodeStart. Returns kIntegrity if the bytes are malformed or the slots are impossible.
 [[nodiscard]] Result<Start> DecodeStart(std::string_view bytes, FrameKind kind = FrameKind::kStart);
-/// "17-4096.cairn".
+/// Returns a name such as "17-4096.cairn".
 [[nodiscard]] std::string ArchiveName(Slot first, Slot last);
-/// The first and the last slot; nothing unless ArchiveName returns this name.
+/// Reverses ArchiveName. Returns nullopt for any other name.
 [[nodiscard]] std::optional<std::pair<Slot, Slot>> SlotsOfArchive(std::string_view name);
-/// Usage, for a file that is sound and that this program can't read. `sign`: how that shows.
+/// Returns kUsage for an intact file that this release can't read. `reason` starts the message.
 [[nodiscard]] Status NeedsNewerProgram(const std::string& sign);
-/// `frame`: kind, length and content.
+/// `frame` holds the kind, the length and the content.
 [[nodiscard]] std::uint64_t FrameChecksum(std::string_view frame, std::uint8_t version);
 
 }  // namespace cairn::backup

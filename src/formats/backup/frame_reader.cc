@@ -20,7 +20,7 @@ constexpr std::size_t kMostFrameBytes =
     std::max({chain::kMaxProofBytes, kMaxEncodedBlockBytes, checkpoint::kMaxPartBytes});
 /// The buffer grows to this size, or to that of the largest frame.
 constexpr std::size_t kSourceBufferBytes = std::size_t{256} << 10;
-/// The number of bytes in which a file that begins with other bytes is searched for a backup.
+/// How far to search for the magic string in a file that does not start with it.
 constexpr std::size_t kMostLeadingBytes = 4096;
 
 bool IsKnown(FrameKind kind) { return kind >= FrameKind::kStart && kind <= FrameKind::kArchive; }

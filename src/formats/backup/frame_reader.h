@@ -1,6 +1,6 @@
 #pragma once
-// Splits a source into frames (formats/backup/format.h), and checks all that needs no block: checksums, the
-// order of the kinds, and the end. A source may hold several files, one behind the other.
+// Splits a source into frames (formats/backup/format.h) and verifies checksums, frame order and the
+// end frame, without decoding blocks. A source may hold several concatenated files.
 
 #include <cstdint>
 #include <optional>
@@ -26,22 +26,21 @@ class FrameReader {
  public:
   explicit FrameReader(Source source) : source_(std::move(source)) {}
 
-  /// Nothing at the end of the source, which is the end of a whole file. Errors are those of
-  /// SeriesReader::Next.
+  /// Returns the next frame, or nullopt if the source ends after a complete file. Returns the same
+  /// errors as SeriesReader::Next.
   [[nodiscard]] Result<std::optional<Frame>> Next();
-  /// The status with the name of the source in front. Integrity also says where the last frame begins.
+  /// Prefixes the message with the source's name and, for kIntegrity, the last frame's offset.
   [[nodiscard]] Status Located(const Status& status) const;
   [[nodiscard]] const std::string& name() const { return source_.name; }
-  /// The bytes of the frames so far.
+  /// Returns the number of bytes consumed so far.
   [[nodiscard]] std::uint64_t bytes() const { return offset_; }
 
  private:
-  /// The next `count` bytes, or fewer if the source ends.
+  /// Returns the next `count` bytes, or fewer if the source ends.
   Result<std::string_view> Peek(std::size_t count);
   void Skip(std::size_t count);
-  /// False at the end of the source.
+  /// Returns false at the end of the source.
   Result<bool> BeginFile();
-  /// Returns the error for bytes that should begin a file and do not.
   Status ForeignBytes();
   Result<Frame> ReadFrame();
   [[nodiscard]] Status CheckPlace(const Frame& frame) const;
@@ -50,13 +49,13 @@ class FrameReader {
 
   Source source_;
   std::string buffer_;
-  std::size_t begin_ = 0;  // of the bytes in the buffer that are not used yet
+  std::size_t begin_ = 0;  // The unconsumed bytes are buffer_[begin_, end_).
   std::size_t end_ = 0;
-  bool ended_ = false;        // the source has no more
-  std::uint64_t offset_ = 0;  // of begin_, in the source
+  bool ended_ = false;        // The source is exhausted.
+  std::uint64_t offset_ = 0;  // The offset of begin_ in the source.
   std::uint64_t frame_offset_ = 0;
   std::uint8_t version_ = kFileVersion;
-  std::uint64_t frames_ = 0;  // of the present file
+  std::uint64_t frames_ = 0;  // Frames read from the current file.
   bool in_archive_ = false;
   FrameKind last_ = FrameKind::kEnd;
 };
@@ -64,12 +63,13 @@ class FrameReader {
 /// Where a file ends in the chain.
 struct FileEnd {
   Start start = {};
-  Hash hash = {};         ///< Of the block at start.last.
-  chain::Head head = {};  ///< An archive file has none.
+  Hash hash = {};         ///< Hash of the block at start.last.
+  chain::Head head = {};  ///< Empty for an archive file.
 };
 /// Reads only the first frame.
 [[nodiscard]] Result<Start> ReadFileStart(Source source);
-/// Reads all frames, but decodes no block and checks no signature. `progress` gets the bytes so far.
+/// Reads all frames without decoding blocks or verifying signatures. Passes the number of bytes
+/// read so far to `progress`.
 [[nodiscard]] Result<FileEnd> ReadFileEnd(Source source,
                                           const std::function<void(std::uint64_t)>& progress);
 

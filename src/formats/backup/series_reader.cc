@@ -89,7 +89,7 @@ class SeriesReader::Impl {
   [[nodiscard]] Status Damaged(const std::string& why) const {
     return frames_->Located(Status::Integrity(why));
   }
-  /// For a sound file that does not belong here.
+  /// Returns the error for a well-formed file that does not belong in the series.
   [[nodiscard]] Status Misfit(const std::string& why) const {
     return Status::Integrity(frames_->name() + " " + why);
   }
@@ -140,7 +140,7 @@ class SeriesReader::Impl {
     if (start_.first == tree_.size()) {
       return start_.parent == summary_.last->hash ? Status::Ok() : OfAnotherHistory();
     }
-    // Only the newest block is at hand, so a backup that ends earlier can't be compared with the series.
+    // Only the newest block is kept, so a backup that ends earlier can't be checked against it.
     return start_.is_archive || start_.last + 1 >= tree_.size()
                ? Status::Ok()
                : Misfit("is out of order: it ends at slot " + text::CountText(start_.last) +
@@ -166,7 +166,7 @@ class SeriesReader::Impl {
       const Result<checkpoint::FileReader> file = options_.store(index, part);
       return file.ok() ? BeginAt(file.value()) : file.status();
     }
-    // The files before this one have the blocks for which its base stands.
+    // The earlier files hold the blocks that this base replaces, so only verify its parts.
     unvouched_ = index;
     Status status = next_ > tree_.size() ? Gap(next_) : Status::Ok();
     for (std::size_t number = 0; status.ok() && number < index->parts(); ++number) {
@@ -228,7 +228,8 @@ class SeriesReader::Impl {
     return CheckKey();
   }
 
-  /// Checks a block that an earlier file has too. The links lead to the newest block so far, whose hash is known.
+  /// Verifies a block that an earlier file also has. Its hash links must lead to the newest block
+  /// so far, whose hash is known.
   Status SkipRepeated(const Block& block) {
     if (block.header.parent != std::exchange(repeated_, block.hash) &&
         block.slot() > first_block_) {
@@ -282,7 +283,8 @@ class SeriesReader::Impl {
     }
   }
 
-  /// Each file has all kept heads. Of one from an earlier file or below the base, only the signatures can be checked.
+  /// Every file repeats all kept heads. For a head that ends in an earlier file or below the base,
+  /// only the signatures can be verified.
   Status TakeHead(std::string_view note) {
     const Result<chain::Head> head = ReadHead(note);
     if (!head.ok()) {
@@ -295,7 +297,7 @@ class SeriesReader::Impl {
     if (head->size == tree_.size() && head->root != tree_.Root()) {
       return Damaged(what + " is of another history");
     }
-    // Older releases copied damaged signatures into backups. A head is valid if enough others remain.
+    // Backups from older releases may hold damaged signatures. Enough valid ones must remain.
     const chain::CheckedHead checked = keys_.Check(note).value();
     if (!checked.IsSignedByAnyOf(lists_)) {
       return Damaged("no majority of the members has signed " + what);
@@ -340,17 +342,17 @@ class SeriesReader::Impl {
   SeriesOptions options_;
   std::size_t opened_ = 0;
   std::optional<FrameReader> frames_;
-  std::string previous_;  // the name of the whole file with the last block
+  std::string previous_;  // The last complete file that ends with the newest block.
   Start start_;
-  Slot first_block_ = 0;  // of the present file
-  Slot next_ = 0;         // the slot of its next block
-  Hash repeated_;         // of the last block that the present file shares with earlier ones
-  checkpoint::IndexPtr unvouched_;  // the base, until a kPrune names it
+  Slot first_block_ = 0;  // In the current file.
+  Slot next_ = 0;         // In the current file.
+  Hash repeated_;         // The last block that the current file shares with earlier files.
+  checkpoint::IndexPtr unvouched_;  // The base, until a kPrune confirms it.
   chain::HistoryTree tree_;
   std::string origin_;
-  std::vector<SignerList> lists_;  // all that the chain has had
+  std::vector<SignerList> lists_;  // Every list in the chain so far.
   chain::KeyHistory keys_;
-  std::set<Slot> kept_;  // sizes
+  std::set<Slot> kept_;
   Summary summary_;
   std::optional<Item> item_;
   Status fault_;

@@ -1,16 +1,16 @@
 #pragma once
-// Reads a series of backup files: a full one, then incremental ones in their order. It checks frames,
-// order, cluster, base, blocks, links, kept heads and the proof at the end of each file. It holds one
-// block at a time.
+// Reads a series of backup files: a full backup, then incremental backups in order. It verifies
+// frames, order, cluster, base, blocks, hash links, kept heads and each file's closing proof, and
+// holds one block in memory at a time.
 //
-// Files may overlap: a node cuts archive files at its bases, and two backups may continue the same file.
-// A backup must reach at least as far as the files before it.
+// Files may overlap, because a node splits archive files at its bases and two backups may continue
+// the same file. A backup must reach at least as far as the files before it.
 //
 //   SeriesReader reader(sources, trusted);
 //   for (auto item = reader.Next(); item.ok() && !std::holds_alternative<End>(item.value()); …)
 //
-// A signature vouches for a block only at the end of its file. So nothing that was made of the blocks
-// may count before Next has returned End, also if the caller needs only the first blocks.
+// The signature that covers a block comes at the end of its file. Do not trust anything derived
+// from the blocks until Next has returned End, even if you need only the first blocks.
 
 #include <cstdint>
 #include <memory>
@@ -27,46 +27,46 @@ namespace cairn::backup {
 
 /// All files have been read, and all checks have passed.
 struct End {};
-/// Stands for the blocks up to its slot.
+/// A checkpoint that replaces the blocks up to its slot.
 struct Base {
   checkpoint::FileReader file;
-  std::vector<BlockPtr> blocks = {};  ///< Those that it keeps: from block 0 to its own.
+  std::vector<BlockPtr> blocks = {};  ///< The blocks that it retains, from block 0 to its own.
 };
-/// Blocks come in order, from slot 0 on or behind a base. A kept head comes once, and not before its newest
-/// block.
+/// Blocks arrive in order, starting at slot 0 or after a base. Each kept head arrives once, and
+/// never before its newest block.
 using Item = std::variant<BlockPtr, KeptHead, Base, End>;
 
 struct SeriesOptions {
-  BaseStore store = StoreInMemory;  ///< For the base of the first file.
-  bool may_end_unsigned = false;    ///< The last blocks may come from archive files.
+  BaseStore store = StoreInMemory;  ///< Stores the base of the first file.
+  bool may_end_unsigned = false;    ///< The series may end with archive files.
 };
 
 /// What has been read so far.
 struct Summary {
-  std::string name = {};  ///< Of the cluster.
+  std::string name = {};  ///< The cluster's name.
   Hash formed = {};       ///< Hash of block 1.
   Slot base = 0;
   BlockPtr last = nullptr;
-  Slot signed_blocks = 0;  ///< A signature vouches for the blocks below this slot.
+  Slot signed_blocks = 0;  ///< A signature covers the blocks below this slot.
   std::uint64_t requests = 0;
   std::uint64_t bytes = 0;
-  /// Of the last whole backup: its head, and what its proof was checked with.
+  /// The head of the last complete backup, and the trust settings that verified its proof.
   chain::SignedHead head = {};
   chain::Trusted trusted = {};
 };
 
 class SeriesReader {
  public:
-  /// If `trusted` has no cluster key, each proof is checked with the key and the recoveries that it
-  /// names itself. That finds damage, but no forgery. Requires: at least one source.
+  /// If `trusted` has no cluster key, each proof is verified with the key and the recoveries that
+  /// it claims itself, which detects corruption but not forgery. Requires: at least one source.
   SeriesReader(std::vector<Source> sources, chain::Trusted trusted, SeriesOptions options = {});
   ~SeriesReader();
   SeriesReader(const SeriesReader&) = delete;
   SeriesReader& operator=(const SeriesReader&) = delete;
 
-  /// Integrity, with the file and its first fault, if a file is cut, changed, of another cluster or
-  /// out of order. Usage if a newer program is needed. An error of a source is passed on. After an
-  /// error or End, it returns the same again.
+  /// Returns the next item. Returns kIntegrity if a file is truncated, modified, from another
+  /// cluster or out of order, and kUsage if it needs a newer release. Propagates source errors.
+  /// After an error or End, every call returns the same result.
   [[nodiscard]] Result<Item> Next();
   [[nodiscard]] const Summary& summary() const;
 

@@ -12,11 +12,11 @@ namespace {
 // Protobuf's wire types. etcd uses no others.
 constexpr std::uint64_t kNumberType = 0;
 constexpr std::uint64_t kBytesType = 2;
-/// A message has six fields at most. A later etcd may add some, which are skipped.
+/// Known messages have at most six fields. Fields that a later etcd adds are skipped.
 constexpr std::size_t kKnownFields = 6;
 constexpr std::size_t kMostFields = 32;
 
-/// By the number of the field.
+/// Indexed by field number.
 struct MessageFields {
   std::array<std::uint64_t, 1 + kKnownFields> numbers = {};
   std::array<Extent, 1 + kKnownFields> bytes = {};

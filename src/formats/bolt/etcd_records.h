@@ -1,13 +1,13 @@
 #pragma once
-// What etcd 3.4 to 3.6 keeps in its file of bbolt. A snapshot is that file, followed by its SHA-256.
+// The records that etcd 3.4 to 3.6 stores in bbolt. A snapshot is the bbolt file plus its SHA-256.
 //
-//   bucket key     u64 revision (BE) | '_' | u64 place in the revision (BE) | 't' if it is a deletion
-//                  -> the message KeyValue; of a deletion only its key. The last record of a key is its state
+//   bucket key     u64 revision (BE) | '_' | u64 sub-revision (BE) | 't' for a deletion
+//                  -> a KeyValue message, with only the key for a deletion. The last record wins
 //   bucket lease   u64 id (BE) -> a message with the id (1) and the granted seconds (2)
 //   bucket meta    scheduledCompactRev, finishedCompactRev -> a revision, as in the bucket `key`
 //   buckets authUsers, authRoles   a name -> a message
 //
-// The messages are Protobuf. They are read here field by field, so that a value of any size can stay in the file.
+// The Protobuf messages are parsed field by field, so that values need not be loaded into memory.
 
 #include <cstdint>
 #include <optional>
@@ -39,7 +39,7 @@ inline constexpr std::size_t kMostRecordKeyBytes = 18;
 [[nodiscard]] std::string EncodeRecordKey(const RecordKey& key);
 [[nodiscard]] std::optional<RecordKey> DecodeRecordKey(std::string_view bytes);
 
-/// A KeyValue whose bytes are still in the file.
+/// A KeyValue message whose key and value are extents of the file.
 struct KeyRecord {
   Extent key = {};
   Extent value = {};
@@ -49,7 +49,7 @@ struct KeyRecord {
   api::LeaseId lease = 0;
 };
 [[nodiscard]] std::string EncodeKeyRecord(const api::Entry& entry);
-/// Integrity if the bytes are no message.
+/// Returns kIntegrity if the message is malformed.
 [[nodiscard]] Result<KeyRecord> ReadKeyRecord(FileReader* file, Extent message);
 
 struct LeaseRecord {
@@ -57,7 +57,7 @@ struct LeaseRecord {
   std::int64_t seconds = 0;
 };
 [[nodiscard]] std::string EncodeLeaseRecord(const LeaseRecord& lease);
-/// Integrity if the bytes are no message.
+/// Returns kIntegrity if the message is malformed.
 [[nodiscard]] Result<LeaseRecord> ReadLeaseRecord(FileReader* file, Extent message);
 
 }  // namespace cairn::bolt

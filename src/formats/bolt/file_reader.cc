@@ -11,11 +11,11 @@
 namespace cairn::bolt {
 namespace {
 
-/// 1 TiB in pages of 4 KiB, and 32 MiB of bits.
+/// Allows 1 TiB with 4 KiB pages, which takes 32 MiB for visited_.
 constexpr std::uint64_t kMostPages = std::uint64_t{1} << 28;
-/// A branch of etcd has dozens of children, so a real tree has five or six levels.
+/// Branch pages in etcd have dozens of children, so real trees have five or six levels.
 constexpr std::size_t kMostLevels = 20;
-/// The limit of bbolt itself.
+/// bbolt's own limit.
 constexpr std::uint32_t kMostElementKeyBytes = 32 * 1024;
 constexpr std::uint64_t kWindowBytes = 8 * 1024;
 constexpr char kTakeAnother[] = ". Copy it again, or save a new one with `etcdctl snapshot save`.";
@@ -65,7 +65,7 @@ Status FileReader::Open() {
   CAIRN_RETURN_IF_ERROR(start.status());
   const std::optional<Meta> first = DecodeMeta(start.value());
   std::optional<Meta> second;
-  // Without the first one, the size of a page is not known.
+  // If the first meta page is damaged, the page size is unknown, so try every size.
   for (std::uint32_t at = kLeastPageBytes; at < start->size() && !second; at *= 2) {
     second = !first || first->page_bytes == at ? DecodeMeta(start->substr(at)) : std::nullopt;
     second = second && second->page_bytes == at ? second : std::nullopt;
@@ -161,7 +161,7 @@ Status FileReader::WalkNode(Extent node, Tree* tree) {
   }
   Status status;
   for (Reader r(elements); status.ok() && r.left() > 0;) {
-    r.U64();  // The key of a child only guides a search.
+    r.U64();  // Skips the child's key, which only searches need.
     status = WalkPage(r.U64(), tree);
   }
   --tree->depth;

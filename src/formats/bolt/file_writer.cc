@@ -9,9 +9,9 @@ namespace cairn::bolt {
 namespace {
 
 constexpr std::uint64_t kFreeListPage = 2;
-/// A leaf covers several pages, so that little is lost in its last one.
+/// A leaf spans several pages, so that the padding of its last page wastes little.
 constexpr std::size_t kPagesOfALeaf = 8;
-/// Room for one element of a branch: the keys of etcd have 18 bytes at most.
+/// etcd's keys have at most 18 bytes.
 constexpr std::size_t kBranchElementRoom = kElementBytes + 20;
 
 }  // namespace
@@ -64,7 +64,7 @@ void FileWriter::AddToBranch(std::size_t level, Item item) {
   }
   Items& items = branches_[level];
   items.push_back(std::move(item));
-  // Two children stay for the next page: bbolt ends its process if it rebalances an only child.
+  // Keep two children for the next page, because bbolt panics when it rebalances an only child.
   if (items.size() > (meta_.page_bytes - kPageHeadBytes) / kBranchElementRoom) {
     Items full = std::exchange(items, Items(items.end() - 2, items.end()));
     full.resize(full.size() - 2);
@@ -122,7 +122,7 @@ std::uint64_t FileWriter::EndTree() {
 
 void FileWriter::EndBucket(std::string_view name) {
   Item bucket{.key = std::string(name), .value_bytes = kBucketHeadBytes, .flags = kBucketFlag};
-  // As bbolt does, it keeps a small bucket in its value.
+  // Like bbolt, store a small bucket inline in its value.
   const bool is_small = branches_.empty() && leaf_bytes_ <= meta_.page_bytes / 4;
   bucket.value = Writer().U64(is_small ? 0 : EndTree()).U64(0).Take();
   if (is_small) {

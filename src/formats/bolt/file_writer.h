@@ -1,7 +1,7 @@
 #pragma once
-// Writes a file of bbolt (format.h) from its first byte to its last, and holds one page of each level of a
-// tree. The first pages name the root and count all pages. So the content is given twice: to a writer that
-// only measures, and then to one that knows the result.
+// Writes a bbolt file (format.h) sequentially, holding one page per tree level. The meta pages come
+// first but need the root and the page count, so the caller supplies the content twice: first to a
+// writer that only measures, then to a writer that is given the measured Meta.
 
 #include <cstddef>
 #include <cstdint>
@@ -15,27 +15,27 @@ namespace cairn::bolt {
 
 class FileWriter {
  public:
-  /// With a meta without pages, it measures. With the one that Finish has then returned, it writes.
+  /// With the default Meta, the writer only measures. Pass the result of that Finish to write.
   explicit FileWriter(const Meta& meta = {});
 
-  /// Buckets come in the order of their names, and the elements of one in the order of their keys.
+  /// Adds an element. Elements must come in key order, and buckets in name order.
   void Add(std::string_view key, std::string_view value);
-  /// Like Add, without the value. Requires: it measures.
+  /// Like Add, but takes only the size of the value. Requires: is_measuring().
   void AddBlank(std::string_view key, std::size_t value_bytes);
-  /// The elements since the last bucket are those of this one.
+  /// Makes a bucket of the elements that were added since the previous EndBucket.
   void EndBucket(std::string_view name);
   [[nodiscard]] Meta Finish();
 
   [[nodiscard]] bool measures() const { return meta_.pages == 0; }
-  /// What was written and not yet taken. The caller may take any bytes from the front.
+  /// Returns the pending output. The caller may remove any number of bytes from its front.
   [[nodiscard]] std::string& output() { return output_; }
 
  private:
   struct Item {
     std::string key = {};
-    std::string value = {};       // empty if it measures
-    std::size_t value_bytes = 0;  // in a leaf
-    std::uint64_t child = 0;      // in a branch
+    std::string value = {};       // Empty while measuring.
+    std::size_t value_bytes = 0;  // Leaf items only.
+    std::uint64_t child = 0;      // Branch items only.
     std::uint32_t flags = 0;
   };
   using Items = std::vector<Item>;
@@ -43,7 +43,7 @@ class FileWriter {
   void AddToLeaf(Item item);
   void EndLeaf();
   void AddToBranch(std::size_t level, Item item);
-  /// Returns the item that leads to the page.
+  /// Returns the branch item that points to the page.
   Item WritePage(PageKind kind, const Items& items);
   /// Writes the rest of the tree, and returns its root.
   std::uint64_t EndTree();
@@ -56,7 +56,7 @@ class FileWriter {
   std::uint64_t next_page_;
   Items leaf_;
   std::size_t leaf_bytes_ = kPageHeadBytes;
-  std::vector<Items> branches_;  // from the leaves upwards
+  std::vector<Items> branches_;  // One pending page per level, lowest first.
   Items buckets_;
   std::string output_;
 };
