@@ -41,7 +41,7 @@ Result<OldChain::Base> BackupChain::Open(const std::string& directory, const Pro
   };
   reader_.emplace(std::move(files_.sources), trusted_,
                   backup::SeriesOptions{store, may_end_unsigned_});
-  // No kept head and no end comes before block 0.
+  // The first item is always block 0 or the base.
   const Result<backup::Item> item = reader_->Next();
   CAIRN_RETURN_IF_ERROR(item.status());
   const BlockPtr& first = base_ == nullptr ? std::get<BlockPtr>(item.value())

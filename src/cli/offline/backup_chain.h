@@ -1,5 +1,5 @@
 #pragma once
-// The chain in a series of backup files, for the cluster that a cluster file names.
+// Reads the chain from a series of backup files, for `cairn restore`.
 
 #include <optional>
 
@@ -12,11 +12,11 @@ namespace cairn::offline {
 
 class BackupChain final : public OldChain {
  public:
-  /// The backup may have other nodes than `cluster`. `may_end_unsigned`: see backup::SeriesOptions.
+  /// The backup's nodes may differ from `cluster`'s. See backup::SeriesOptions::may_end_unsigned.
   BackupChain(BackupFiles files, chain::Trusted trusted, const chain::GenesisParameters& cluster,
               bool may_end_unsigned = false);
 
-  /// Integrity if the backup is of another cluster, or the errors of Next.
+  /// Returns kIntegrity if the backup belongs to another cluster. Can also fail like Next.
   [[nodiscard]] Result<Base> Open(const std::string& directory, const Progress& progress) override;
   /// Requires: Open was called.
   [[nodiscard]] const backup::Summary& summary() const { return reader_->summary(); }
@@ -26,12 +26,12 @@ class BackupChain final : public OldChain {
   [[nodiscard]] Micros signed_at() const override {
     return summary().signed_blocks > summary().last->slot() ? summary().head.Time() * kSecond : 0;
   }
-  /// The errors of backup::SeriesReader. Requires: Open has succeeded.
+  /// Fails like backup::SeriesReader::Next. Requires: Open has succeeded.
   [[nodiscard]] Result<std::vector<BlockPtr>> Next() override;
   [[nodiscard]] Status CopyHeads(const std::string& directory, Slot tip) const override;
 
  private:
-  /// Null at the end.
+  /// Returns null after the last block.
   [[nodiscard]] Result<BlockPtr> NextBlock();
 
   BackupFiles files_;

@@ -22,10 +22,10 @@ namespace cairn::offline {
 namespace {
 
 constexpr Slot kUnknownReach = ~Slot{0};
-/// The subdirectory in which cairn-backup keeps its newest series.
+/// The subdirectory in which the cairn-backup service keeps its newest series.
 constexpr char kNewestSeries[] = "current";
 
-/// Returns the last slot of the backup, or kUnknownReach if the path is not a backup.
+/// Returns the last slot of the backup, or kUnknownLastSlot if the path is not a backup.
 Slot ReachOfBackup(const std::string& path) {
   const Result<std::string> front = PeekFile(path);
   const Result<backup::Start> start =
@@ -71,7 +71,7 @@ Status AppendSeries(const std::string& directory, std::vector<std::string>* path
   return Status::Ok();
 }
 
-/// Replaces each directory by its archive files, but those whose blocks another one has.
+/// Replaces each directory by its archive files, skipping files that add no blocks.
 Result<std::vector<std::string>> WithArchiveFiles(const std::vector<std::string>& named) {
   std::vector<std::string> paths;
   for (auto path = named.begin(); path != named.end(); ++path) {

@@ -1,5 +1,5 @@
 #pragma once
-// Backup files on a disk or on standard input, as sources for backup::SeriesReader.
+// Opens backup and archive files, or standard input, as sources for backup::SeriesReader.
 
 #include <cstdint>
 #include <optional>
@@ -13,26 +13,28 @@ namespace cairn::offline {
 
 struct InputFile {
   backup::Source source = {};
-  std::optional<std::uint64_t> bytes = {};  ///< A pipe has no size.
+  std::optional<std::uint64_t> bytes = {};  ///< The file size; empty for a pipe.
 };
-/// One file, as in OpenBackupFiles. For messages: `kind` is what the file is, and `makers` the commands that
-/// write such files.
+/// Opens a file, or standard input for "-". Returns kUsage if it is unreadable, a directory or a
+/// terminal. The message names the `kind` of file and its `producers` (commands).
 [[nodiscard]] Result<InputFile> OpenInputFile(const std::string& path, const std::string& kind,
                                               const std::string& makers);
 
 struct BackupFiles {
   std::vector<backup::Source> sources = {};
-  std::uint64_t bytes = 0;  ///< Of all files, for a display of progress; 0: not known.
+  std::uint64_t bytes = 0;  ///< Total size, for progress reports; 0 if unknown.
 };
 
 /// Returns true if the directory, or its subdirectory current/, has backups or archive files.
 [[nodiscard]] bool HoldsBackups(const std::string& directory);
 
-/// "-" is standard input. A directory stands for its archive files, as far as a backup that is named behind it
-/// reaches; a note on standard error says if it has more than all later files. A file is open from its first read
-/// until its source and all copies of that are gone. Usage if a file does not exist or can't be read, or if a
-/// directory has no such files. A directory without archive files is replaced by the series of backups in its
-/// subdirectory current/, or else by its own.
+/// Opens the files in order; "-" is standard input. A file stays open from its first read until all
+/// copies of its source are destroyed. Returns kUsage if a path is missing or unreadable.
+///
+/// A directory expands to its archive files. If the next path is a backup, archive files that end
+/// after it are skipped, with a note on stderr unless a later path covers them. A directory without
+/// archive files expands to the backups in its subdirectory current/, or else to its own backups;
+/// if it has none, the result is kUsage.
 [[nodiscard]] Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths);
 
 struct ArchiveFile {
@@ -40,7 +42,8 @@ struct ArchiveFile {
   Slot last = 0;
   std::string path = {};
 };
-/// By their names; ascending by the first slot, and then the longer one first. Usage if there is none.
+/// Lists the archive files by the slots in their names: ascending by first slot, longest first.
+/// Returns kUsage if there are none.
 [[nodiscard]] Result<std::vector<ArchiveFile>> ListArchive(const std::string& directory);
 
 }  // namespace cairn::offline

@@ -1,5 +1,5 @@
 #pragma once
-// Reads the files that a command names, which may be pipes. "-" is standard input.
+// Reads files that are named on the command line and may be pipes. "-" is standard input.
 
 #include <cstddef>
 #include <string>
@@ -9,17 +9,17 @@
 
 namespace cairn::offline {
 
-/// Returns true for "-" and for the pipes and devices, which can be read only once.
+/// Returns true for "-", pipes and devices, which can be read only once.
 [[nodiscard]] bool IsPipe(const std::string& path);
 
-/// The file is open from its first read until the source and all its copies are gone.
+/// Returns a source that opens the file on the first read, and closes it with its last copy.
 [[nodiscard]] backup::Source SourceAt(const std::string& path);
 
 /// Returns the next `count` bytes, or fewer if the source ends.
 [[nodiscard]] Result<std::string> ReadSource(const backup::Source& source, std::size_t count);
 
-/// Returns the first 4 KiB of the file. For a pipe, the process keeps them, and the next SourceAt(path)
-/// begins with them.
+/// Returns the first 4 KiB of the file. Bytes from a pipe are buffered, and the next
+/// MakeFileSource(path) returns them again.
 [[nodiscard]] Result<std::string> PeekFile(const std::string& path);
 
 }  // namespace cairn::offline

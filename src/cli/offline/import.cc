@@ -20,7 +20,7 @@
 namespace cairn::offline {
 namespace {
 
-/// Bytes that the scratch state may write between two looks at its disk.
+/// Bytes that the scratch state may write between two checks of the free space.
 constexpr std::uintmax_t kImportScratchMargin = std::uintmax_t{128} << 20;
 
 class ImportRun {
@@ -47,7 +47,7 @@ class ImportRun {
   [[nodiscard]] const Imported& made() const { return made_; }
 
  private:
-  /// Reads the source into the scratch state. A merge of its tables needs their room once more.
+  /// Reads the source into the scratch state. RocksDB's compaction can double the space needed.
   Status Sort() {
     auto scratch = ScratchState::Make(2 * source_->bytes());
     if (!scratch.ok()) {
@@ -57,7 +57,7 @@ class ImportRun {
     scratch_->state()->SetRebuilding(true);
     const auto goes_on = [this](const ImportCounts& counts) {
       options_.progress("reading the keys", source_->read_bytes(), source_->bytes());
-      // A state that meets a full disk ends the process.
+      // A full disk under the state would terminate the process.
       return NoRoomToSort(scratch_->CheckRoom(
           counts.bytes + std::min<std::uintmax_t>(counts.bytes, kImportScratchMargin)));
     };
@@ -89,7 +89,7 @@ class ImportRun {
         chain::Seal(blocks_.size(), blocks_.back()->hash, wall_, std::move(requests)));
   }
 
-  /// Applies blocks 1 and 2 beside the given rows.
+  /// Applies blocks 1 and 2 on top of the imported rows.
   void ApplyFirstBlocks(const Signers& nodes) {
     const Members table{.all = chain::EntriesAt(0, {}, options_.nodes, nodes)};
     kv::StateMachine machine(scratch_->state(), options_.cluster.max_sessions);
@@ -119,7 +119,7 @@ class ImportRun {
               }
               return some;
             }};
-    std::uint64_t done = 0;  // Each byte is written, and read back.
+    std::uint64_t done = 0;  // Counts each byte twice: it is written and read back.
     const auto file =
         storage::NewCheckpoint::Write(directories->first(), content, [&](std::size_t bytes) {
           done += bytes;
@@ -154,7 +154,7 @@ class ImportRun {
 
   ImportSource* source_;
   const ImportOptions& options_;
-  std::vector<BlockPtr> blocks_;  // by slot
+  std::vector<BlockPtr> blocks_;  // Indexed by slot.
   std::unique_ptr<ScratchState> scratch_;
   Micros wall_ = 0;
   std::optional<Revision> skip_;

@@ -1,13 +1,14 @@
 #pragma once
-// `cairn import`: makes the directories of a new cluster from a given state. Their chain is:
+// `cairn import` creates the data directories of a new cluster from an export or an etcd snapshot.
+// The new chain has these blocks after genesis:
 //
 //   1   kForm, kVersion, kMembers
-//   2   kCheckpoint. Its file has the given keys and leases, and is the base of all nodes
-//   3   kPrune, marked as imported; kIdentify; kSkip, unless a margin is given
+//   2   kCheckpoint. Its file holds the imported keys and leases, and is the base of all nodes
+//   3   kPrune, marked as imported; kIdentify; kSkip, unless `bump` is set
 //
-// No replay of blocks 1 and 2 gives that state, so no node ever replays them. Block 3 has the file's
-// digest and names the first signers, so the cluster key vouches for what was imported. With kSkip,
-// block 3 begins an era, as a closing block does (core/chain/closing.h).
+// Replaying blocks 1 and 2 would not produce the imported state, so no node replays them. Block 3
+// records the checkpoint's digest and the first signers, so the cluster key authenticates the
+// imported data. With kSkip, block 3 begins an era, like a closing block (core/chain/closing.h).
 
 #include <cstdint>
 #include <functional>
@@ -23,38 +24,39 @@
 
 namespace cairn::offline {
 
-/// Called now and then with what the import does, and its bytes. `all` 0: not known.
+/// Reports the current step and its progress in bytes. `total` is 0 if unknown.
 using ImportProgress =
     std::function<void(std::string_view step, std::uint64_t done, std::uint64_t all)>;
 
 struct ImportOptions {
   std::string out = {};
   chain::GenesisParameters cluster = {};
-  std::vector<Member> nodes = {};     ///< The nodes of `cluster` as voters, with their addresses.
-  std::function<Micros()> wall = {};  ///< The time of day.
+  std::vector<Member> nodes = {};  ///< The nodes of `cluster` as voters, with their addresses.
+  std::function<Micros()> wall = {};
   ImportRows::Fault fault = {};
   ImportProgress progress = {};
-  /// Is added to the revision of the source. Without a margin, the revision skips to one from the clock.
+  /// Added to the source's revision. If unset, the revision skips to one derived from the clock.
   std::optional<Revision> margin = {};
 };
 
 struct Imported {
   ImportCounts counts = {};
-  Revision compacted = 0;     ///< That of the source with the margin: the past begins there.
-  Revision new_revision = 0;  ///< Of the store after block 3.
-  Hash digest = {};           ///< Of the checkpoint.
+  Revision compacted = 0;     ///< The source's revision plus `bump`; the oldest readable one.
+  Revision new_revision = 0;  ///< The store's revision after block 3.
+  Hash digest = {};           ///< The checkpoint's digest.
   std::string cluster_key = {};
-  std::vector<NewDirectory> directories = {};  ///< All nodes, ascending.
+  std::vector<NewDirectory> directories = {};  ///< One for each node, ascending by id.
 };
 
-/// Makes `out`/node1 … or nothing, as Rebuild does. It reads and checks the whole source first, and sorts it
-/// in a ScratchState.
+/// Creates `out`/node1, node2, ... for all nodes or for none, like RebuildCluster. First reads and
+/// validates the whole source, and sorts it in a ScratchState.
 ///
-/// Usage if `out` exists, if the source has faults, if the margin is too large, or if the clock is not fit
-/// for a skip. Other if there is no room or the files can't be made. The errors of `source`.
+/// Returns kUsage if `out` is in use, the source has invalid items, `bump` is too large, or the
+/// clock yields no usable revision. Returns kOther if space is short or a file can't be written.
+/// Passes on the errors of `source`.
 [[nodiscard]] Result<Imported> Import(ImportSource* source, const ImportOptions& options);
 
-/// Says of an error of the temporary files that TMPDIR chooses their folder. Ok stays ok.
+/// Extends an error about temporary files with the hint to set TMPDIR. Returns OK unchanged.
 [[nodiscard]] Status NoRoomToSort(const Status& why);
 
 }  // namespace cairn::offline

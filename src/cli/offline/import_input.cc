@@ -17,11 +17,11 @@
 namespace cairn::offline {
 namespace {
 
-/// Bytes that the index of a snapshot may write between two looks at its disk.
+/// Bytes that a snapshot's index may write between two checks of the free space.
 constexpr std::uintmax_t kSnapshotIndexMargin = std::uintmax_t{128} << 20;
 constexpr std::size_t kSnapshotCopiedAtATime = std::size_t{1} << 20;
 
-/// Returns the first bytes, or all of a shorter file. The source still gives them.
+/// Returns up to `bytes` from the start of the source, without consuming them.
 Result<std::string> PeekAtStart(backup::Source* source, std::size_t bytes) {
   std::string start(bytes, '\0');
   std::size_t filled = 0;
@@ -46,7 +46,7 @@ Result<bolt::Input> SnapshotInPlace(const std::string& path, std::uint64_t bytes
   if (!file->valid()) {
     return storage::SystemError("open", path, errno);
   }
-  // This is the lock of bbolt, so no etcd starts on the file meanwhile.
+  // bbolt takes the same lock, so etcd can't start on the file during the import.
   if (::flock(file->get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
     return Status::Usage(path +
                          " is in use by a running etcd, which changes it. Import a file that "
@@ -90,7 +90,7 @@ Result<ImportInput> InputOfSnapshot(bolt::Input file, const ImportProgress& prog
       [scratch = index.get(), progress](std::string_view step, std::uint64_t done,
                                         std::uint64_t all) {
         progress(step, done, all);
-        // A state that meets a full disk ends the process.
+        // A full disk under the state would terminate the process.
         return NoRoomToSort(
             scratch->CheckRoom(done + std::min<std::uintmax_t>(done, kSnapshotIndexMargin)));
       });

@@ -1,5 +1,5 @@
 #pragma once
-// The file that `cairn import` is given. Its first bytes tell whether it is a snapshot of etcd or an export.
+// Opens the input of `cairn import`, and detects whether it is an etcd snapshot or an export.
 
 #include <memory>
 #include <string>
@@ -13,15 +13,13 @@
 namespace cairn::offline {
 
 struct ImportInput {
-  std::unique_ptr<ScratchState> index = nullptr;  ///< Of a snapshot.
+  std::unique_ptr<ScratchState> index = nullptr;  ///< Holds a snapshot's key index.
   std::unique_ptr<ImportSource> source = nullptr;
-  const SnapshotRemarks* remarks = nullptr;  ///< Within the source; null: it is an export.
+  const SnapshotRemarks* remarks = nullptr;  ///< Owned by `source`; null for an export.
 };
 
-/// "-" is standard input. A snapshot that comes through a pipe is copied into a temporary file.
-///
-/// Usage if the file can't be read, or if a running etcd has it open. Other or Full if there is no room for
-/// the temporary files.
+/// Opens `path` ("-" is standard input), and copies a piped snapshot to a temporary file. Returns
+/// kUsage if it is unreadable or in use by etcd, and kOther if temporary files can't be written.
 [[nodiscard]] Result<ImportInput> OpenImportInput(const std::string& path,
                                                   const ImportProgress& progress);
 

@@ -26,10 +26,10 @@ constexpr std::uint64_t kExportFormat = 1;
 constexpr std::string_view kExportIsCut =
     R"(the export is incomplete: it lacks its last line, {"end":COUNT}. Export or copy it again.)";
 
-/// Reads the fields of one line, and remembers the first mistake.
+/// Reads the fields of one line, and records the first error.
 class ExportFields {
  public:
-  /// `names`: all that the line may have.
+  /// `names` lists all allowed fields.
   ExportFields(const text::Json& line, std::initializer_list<std::string_view> names)
       : line_(line) {
     for (auto field = line.begin(); field != line.end() && why_.empty(); ++field) {
@@ -60,12 +60,12 @@ class ExportFields {
           "up to 16 hexadecimal digits in quotes, and not 0; a key without a lease has null");
     return id.value_or(0);
   }
-  /// Null if the line lacks it.
+  /// Returns JSON null if the field is missing.
   [[nodiscard]] const text::Json& Of(const char* name) const {
     const auto field = line_.find(name);
     return field == line_.end() ? absent_ : *field;
   }
-  /// Empty: there was no mistake.
+  /// Returns the first error, or an empty string.
   [[nodiscard]] const std::string& why() const { return why_; }
 
  private:

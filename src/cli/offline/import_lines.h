@@ -1,6 +1,6 @@
 #pragma once
-// The JSON lines that `cairn export` prints (docs/reference/backups.md), as the source of an import. It holds
-// one line in memory. Empty lines and comments are skipped.
+// An import source for the JSON lines that `cairn export` prints (docs/reference/backups.md). It
+// holds one line in memory at a time, and skips empty lines and comments.
 
 #include <cstddef>
 #include <cstdint>
@@ -14,13 +14,13 @@
 
 namespace cairn::offline {
 
-/// Its errors are Usage, and name the line; those of the file are passed on.
+/// Reports malformed input as kUsage with the line number. Passes on read errors.
 class ImportLines final : public ImportSource {
  public:
-  /// JSON writes a byte as six at most, so the largest entry fits.
+  /// JSON escapes a byte as at most six bytes, so the largest entry fits.
   static constexpr std::size_t kLineBytes = std::size_t{16} << 20;
 
-  /// `bytes`: of the file; 0: not known.
+  /// `bytes` is the file size, or 0 if unknown.
   ImportLines(backup::Source file, std::uint64_t bytes);
 
   [[nodiscard]] Result<Revision> Begin() override;
@@ -30,10 +30,10 @@ class ImportLines final : public ImportSource {
   [[nodiscard]] std::uint64_t read_bytes() const override { return read_bytes_; }
 
  private:
-  /// Moves line_ to the next line that says something. False at the end of the file.
+  /// Moves line_ to the next line with content. Returns false at the end of the file.
   Result<bool> Advance();
   Status ReadPiece();
-  /// The object in line_. After an error, line_ may be a later line.
+  /// Parses line_ as a JSON object. After an error, line_ may have moved to a later line.
   Result<text::Json> Parse();
   Result<Item> EndWith(const text::Json& line);
   [[nodiscard]] Status Wrong(const std::string& why) const;

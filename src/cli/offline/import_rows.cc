@@ -16,10 +16,10 @@
 namespace cairn::offline {
 namespace {
 
-/// A table keeps the rows of a block in memory. A block ends after so many items or bytes.
+/// The table buffers rows in memory until EndBlock, which is called at either of these limits.
 constexpr std::uint64_t kImportedItemsAtATime = 1024;
 constexpr std::uint64_t kImportedBytesAtATime = std::uint64_t{1} << 20;
-/// Bytes that a row takes in a checkpoint beside its key and its head.
+/// Bytes that a row takes in a checkpoint in addition to its key and record.
 constexpr std::uint64_t kImportedRowFrame = 16;
 
 std::string BeyondLimit(std::string_view what, std::uint64_t bytes, std::size_t limit) {
@@ -38,7 +38,7 @@ Result<ImportCounts> ImportRows::Fill(ImportSource* source, const Fault& fault,
   }
   counts_.revision = revision.value();
   std::uint64_t faults = 0;
-  std::uint64_t ended_at = 0;  // the bytes at the end of the last block
+  std::uint64_t ended_at = 0;  // counts_.bytes at the last EndBlock.
   for (std::uint64_t items = 1;; ++items) {
     const Result<ImportSource::Item> item = source->Next();
     CAIRN_RETURN_IF_ERROR(item.status());
@@ -90,7 +90,7 @@ std::string ImportRows::AddLease(const GivenLease& lease) {
   if (!leases_.HasRoomFor({})) {
     return fmt::format("a store has {} leases at most", text::CountText(kMaxLeases));
   }
-  // It is granted in any case, so that its keys are no faults.
+  // Grant the lease even if its TTL is invalid, so that its keys are not reported too.
   const auto seconds = static_cast<std::uint32_t>(
       std::clamp<std::uint64_t>(lease.seconds, api::kMinLeaseSeconds, api::kMaxLeaseSeconds));
   leases_.Grant({lease.id, seconds}, kImportSlot);

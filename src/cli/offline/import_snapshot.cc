@@ -13,12 +13,12 @@
 namespace cairn::offline {
 namespace {
 
-// The rows of the index: the leases sort before the keys. A state gives no meaning to these prefixes.
+// Row prefixes of the index. Leases sort before keys, and the state uses neither prefix.
 constexpr char kIndexedLease = 'X';
 constexpr char kIndexedKey = 'Y';
 constexpr std::size_t kIndexRowsAtATime = 1024;
 constexpr std::uint64_t kHashedAtATime = std::uint64_t{1} << 20;
-/// Pages are multiples of this, so the size of a file tells whether a checksum follows them.
+/// Page sizes are multiples of this, so the file size shows whether a checksum is appended.
 constexpr std::uint64_t kSnapshotSector = 512;
 constexpr std::uint64_t kSnapshotSumBytes = 32;
 
@@ -127,7 +127,7 @@ Status ImportSnapshot::NoteKey(const bolt::Element& element) {
                                   : file_.Damaged("a record of the bucket `key` has no revision");
   CAIRN_RETURN_IF_ERROR(record.status());
   revision_ = std::max(revision_, place->revision);
-  if (element.value.bytes == 0) {  // `etcdutl snapshot restore --bump-revision` leaves such a one.
+  if (element.value.bytes == 0) {  // Left by `etcdutl snapshot restore --bump-revision`.
     return Status::Ok();
   }
   if (!place->is_deletion && (record->revision != place->revision || record->key.bytes == 0)) {
@@ -138,7 +138,7 @@ Status ImportSnapshot::NoteKey(const bolt::Element& element) {
       file_.View({record->key.offset, std::min<std::uint64_t>(record->key.bytes, kMaxKeyBytes)});
   CAIRN_RETURN_IF_ERROR(key.status());
   std::string row = kIndexedKey + std::string(key.value());
-  if (record->key.bytes > kMaxKeyBytes) {  // It is a fault only if no later record deletes it.
+  if (record->key.bytes > kMaxKeyBytes) {  // An error only if no later record deletes the key.
     const Result<Hash> whole = HashOf(record->key, /*shown=*/false);
     CAIRN_RETURN_IF_ERROR(whole.status());
     row += ViewOf(whole->bytes);
@@ -190,7 +190,7 @@ Result<ImportSource::Item> ImportSnapshot::LeaseAt(bolt::Extent extent) {
   if (leases_.size() <= kMaxLeases) {
     leases_.insert(lease->id);
   }
-  // etcd, too, raises a time that is too short when it starts.
+  // etcd also raises a TTL that is too short when it starts.
   const std::int64_t seconds = std::max<std::int64_t>(lease->seconds, api::kMinLeaseSeconds);
   return Item(GivenLease{lease->id, static_cast<std::uint64_t>(seconds)});
 }

@@ -1,7 +1,7 @@
 #pragma once
-// A snapshot of etcd 3.4 to 3.6, or a member's file `member/snap/db`, as the source of an import
-// (formats/bolt/etcd_records.h has the format). The file has the versions of all keys in the order of revisions. Begin
-// checks all of it, and notes in a table where the last record of each key is. Next reads those records.
+// An import source for a snapshot of etcd 3.4 to 3.6, or a member's `member/snap/db`
+// (formats/bolt/etcd_records.h). The file holds all versions in revision order, so Begin validates
+// it and indexes the last record of each key, and Next reads those records.
 
 #include <cstdint>
 #include <deque>
@@ -19,7 +19,7 @@
 
 namespace cairn::offline {
 
-/// Names, of which only the first ones are kept, each cut to kBytes.
+/// Counts names, and keeps the first kMaxNames of them, each truncated to kMaxNameBytes.
 struct SomeNames {
   static constexpr std::size_t kMost = 10'000;
   static constexpr std::size_t kBytes = 256;
@@ -30,24 +30,24 @@ struct SomeNames {
   void Add(std::string_view name);
 };
 
-/// What the person who imports a snapshot must know.
+/// Facts about a snapshot that the import reports to the user.
 struct SnapshotRemarks {
   bool has_checksum = false;
   bool has_both_metas = false;  ///< See bolt::FileReader.
-  SomeNames users = {};         ///< They are left out,
-  SomeNames roles = {};         ///< and so are these.
-  /// Keys that name a lease which the file lacks. etcd keeps them for ever, so they come without a lease.
+  SomeNames users = {};         ///< Not imported.
+  SomeNames roles = {};         ///< Not imported.
+  /// Keys whose lease is missing from the file. etcd never expires them, so they get no lease.
   SomeNames orphans = {};
 };
 
-/// A file that is damaged or cut is Integrity. A file of bbolt that is not etcd's is Usage.
+/// Reports a damaged or truncated file as kIntegrity, and a bbolt file that isn't etcd's as kUsage.
 class ImportSnapshot final : public ImportSource {
  public:
-  /// Called now and then during Begin. An error ends it.
+  /// Called periodically during Begin. Returning an error aborts it.
   using GoesOn =
       std::function<Status(std::string_view step, std::uint64_t done, std::uint64_t all)>;
 
-  /// `index` is empty, and not owned.
+  /// `index` must be empty, and is not owned.
   ImportSnapshot(bolt::Input input, kv::Table* index, GoesOn goes_on)
       : file_(std::move(input)), index_(index), goes_on_(std::move(goes_on)) {}
 
@@ -62,14 +62,13 @@ class ImportSnapshot final : public ImportSource {
 
  private:
   Status CheckSum();
-  /// `shown`: the work is reported.
   Result<Hash> HashOf(bolt::Extent extent, bool shown);
   Status Note(std::string_view bucket, const bolt::Element& element);
   Status NoteKey(const bolt::Element& element);
   Status NoteCompaction(const bolt::Element& element);
-  /// `record` is empty for a key that was deleted.
+  /// `record` is empty for a deleted key.
   Status Index(const std::string& row, bolt::Extent record);
-  /// Reads some more rows of the index into waiting_.
+  /// Reads the next batch of index rows into pending_.
   void Refill();
   Result<Item> LeaseAt(bolt::Extent extent);
   Result<Item> KeyAt(bolt::Extent extent);
@@ -78,12 +77,12 @@ class ImportSnapshot final : public ImportSource {
   kv::Table* index_;
   GoesOn goes_on_;
   SnapshotRemarks remarks_;
-  Revision revision_ = 1;  // of an etcd that has taken no write
+  Revision revision_ = 1;  // etcd's revision before its first write.
   std::uint64_t indexed_ = 0;
-  std::string next_row_;                               // empty: the index has no more
-  std::deque<std::pair<char, bolt::Extent>> waiting_;  // with the first byte of their rows
-  std::set<api::LeaseId> leases_;                      // at most one more than a store can have
-  Revision at_ = 0;                                    // of the last item; 0: it is no key
+  std::string next_row_;                               // Empty at the end of the index.
+  std::deque<std::pair<char, bolt::Extent>> waiting_;  // Row prefix and record.
+  std::set<api::LeaseId> leases_;                      // At most kMaxLeases + 1.
+  Revision at_ = 0;                                    // 0 until the first key is read.
   std::uint64_t read_bytes_ = 0;
 };
 

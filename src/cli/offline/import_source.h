@@ -1,6 +1,6 @@
 #pragma once
-// The state from which `cairn import` makes a cluster (import.h), whatever file it comes from. A source
-// checks its own format, and that it is whole. ImportRows checks what it says.
+// The interface through which `cairn import` (import.h) reads keys and leases from any file format.
+// A source checks syntax and completeness; RowImporter validates the content.
 
 #include <cstdint>
 #include <string>
@@ -17,7 +17,7 @@ struct GivenLease {
   std::uint64_t seconds = 0;
 };
 
-/// A key or its value is beyond the limit, so the source has not read them.
+/// An entry whose key or value exceeds the size limit, and was therefore not read in full.
 struct OversizedKey {
   std::string front = {};  ///< The key, or its first bytes.
   std::uint64_t key_bytes = 0;
@@ -27,18 +27,18 @@ struct OversizedKey {
 class ImportSource {
  public:
   struct End {};
-  /// Of an entry, the import takes key, value, revision, created, version and lease.
+  /// The import uses an entry's key, value, revision, created, version and lease.
   using Item = std::variant<End, GivenLease, api::Entry, OversizedKey>;
 
   virtual ~ImportSource() = default;
 
-  /// The revision of the store. It is called once, before Next.
+  /// Returns the store's revision. Call it once, before Next.
   [[nodiscard]] virtual Result<Revision> Begin() = 0;
-  /// Keys may come in any order, but a lease comes before its keys. End: the source is whole.
+  /// Returns End if the source is complete. Keys come in any order, but each after its lease.
   [[nodiscard]] virtual Result<Item> Next() = 0;
-  /// Where the last item stands, for a person: "line 7".
+  /// Returns the position of the last item for error messages, such as "line 7".
   [[nodiscard]] virtual std::string Where() const = 0;
-  /// The bytes of the source; 0: not known.
+  /// Returns the size of the source, or 0 if unknown.
   [[nodiscard]] virtual std::uint64_t bytes() const = 0;
   [[nodiscard]] virtual std::uint64_t read_bytes() const = 0;
 };

@@ -192,7 +192,7 @@ Status Inspection::ReadBlocks(std::optional<Slot> from, std::optional<Slot> to,
     return {first > tip ? Code::kNotFound : Code::kCompacted,
             fmt::format("this directory has only the blocks of slots {} to {}", disk_.base, tip)};
   }
-  // Fragments also hold blocks that were replaced. Only the block above names the right hash.
+  // Fragments may include replaced blocks, so each block is selected by its child's parent hash.
   std::map<Slot, std::optional<Hash>> hashes = {{tip, disk_.tip_hash}};
   for (Slot slot = tip; fragments_ && slot > first; --slot) {
     if (const BlockPtr block = fragments_->Find(slot, hashes[slot])) {

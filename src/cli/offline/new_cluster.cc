@@ -31,7 +31,7 @@ std::vector<Member> KeepLearners(const std::vector<Member>& nodes, const Members
   return kept.CountVoters() > 0 ? kept.all : nodes;
 }
 
-/// Moves the file from `staged` into the data directory, and removes `staged`. Null stays null.
+/// Moves the base, if any, from `staged` into the data directory, and removes `staged`.
 Result<OldChain::Base> Unstage(const OldChain::Base& file, const std::string& staged,
                                const std::string& directory) {
   Status status = file == nullptr ? Status::Ok()
@@ -45,7 +45,7 @@ Result<OldChain::Base> Unstage(const OldChain::Base& file, const std::string& st
   return storage::CheckpointFile::Open(directory, file->index()->slot(), file->index()->digest());
 }
 
-/// Copies the old chain into the directories, up to the point.
+/// Copies the old chain into the new directories, up to the restore point.
 class ChainCopy {
  public:
   ChainCopy(OldChain* old, const RebuildOptions& options, NewDirectories* directories,
@@ -57,7 +57,7 @@ class ChainCopy {
         kept_(old->genesis()),
         read_(old->genesis()) {}
 
-  /// `base` lies in the first directory, or is null. The paths in the result are relative.
+  /// `base` must be in the first directory, or null. The paths in the result are relative.
   Result<NewCluster> Run(const OldChain::Base& base) {
     Status status = base == nullptr ? Status::Ok() : Begin(base);
     status = status.ok() ? ReadAll() : status;
@@ -94,7 +94,7 @@ class ChainCopy {
   [[nodiscard]] kv::StateMachine& machine() const { return directories_->machine(); }
 
   [[nodiscard]] chain::Closing PlanClosing() const {
-    // A quorum has applied an agreed checkpoint, so no block up to it is in doubt.
+    // A quorum has applied an agreed checkpoint, so all blocks up to it are decided.
     const Slot certain = std::max(made_.base, machine().retention().agreed.slot);
     const Members before = machine().members().all.empty()
                                ? Founders(chain::ReadGenesis(*old_->genesis())->nodes)
@@ -140,7 +140,7 @@ class ChainCopy {
         made_.base, revision, text::TimeText(kept_->header.time)));
   }
 
-  /// The kPrune of the base, if the kept chain ends before it.
+  /// Returns the base's kPrune request if the kept chain ends before that request.
   [[nodiscard]] std::optional<Request> CutOffPrune() const {
     const kv::Checkpoint& pending = machine().retention().pending;
     if (base_ == nullptr || pending.slot != base_->slot()) {
@@ -164,7 +164,7 @@ class ChainCopy {
         skipped_ = std::max(skipped_, chain::SkipIn(*block).value_or(0));
       }
       if (Wants(*piece->front())) {
-        // A ledger that meets a full disk ends the process, and leaves its files.
+        // A full disk under a ledger would terminate the process and leave the files behind.
         CAIRN_RETURN_IF_ERROR(CheckRoom(bytes - before, directories_->nodes().size(), partial_));
         directories_->Append(piece.value(), [&] { Apply(piece.value()); });
       }
@@ -179,7 +179,7 @@ class ChainCopy {
 
   [[nodiscard]] bool Wants(const Block& block) const {
     const RestorePoint& point = options_.point;
-    // An empty store has revision 1 before the cluster has a key.
+    // An empty store already has revision 1, so keep going until the cluster has a key.
     const bool has_revision =
         point.revision && machine().revision() >= *point.revision && !made_.cluster_key.empty();
     return block.slot() == kept_->slot() + 1 && !has_revision &&
@@ -196,7 +196,7 @@ class ChainCopy {
     }
   }
 
-  /// Requires: the block was applied if it is kept.
+  /// Requires: if the block is kept, it has been applied.
   void NoteWrites(const BlockPtr& block) {
     for (std::size_t index = 0; index < block->requests.size(); ++index) {
       const Op op = block->requests[index].op;
@@ -218,7 +218,7 @@ class ChainCopy {
     }
   }
 
-  /// Requires: the block has no list of signers, or one that took effect.
+  /// Requires: the block's signer list, if it has one, took effect.
   void NoteList(const Block& block) {
     const auto list = std::ranges::find_if(block.requests, NamesSigners);
     if (list == block.requests.end()) {
@@ -243,7 +243,7 @@ class ChainCopy {
           "incremental backups, or name an earlier point.",
           read_->slot(), reached));
     }
-    // The backup of an idle cluster covers the time until it was made.
+    // The backup of an idle cluster covers all time up to its signature.
     if (const Micros end = std::max(read_->header.time, old_->signed_at()); point.time > end) {
       return Status::Usage(fmt::format(
           "the backup ends at {}, before that point. Add the later incremental backups, or omit "
@@ -274,12 +274,12 @@ class ChainCopy {
   NewDirectories* directories_;
   std::string partial_;
   checkpoint::IndexPtr base_;
-  BlockPtr kept_;  // the last block that is applied
+  BlockPtr kept_;  // The last applied block.
   BlockPtr read_;
-  Revision revision_before_ = 0;  // before kept_; 0: no restore can end there
-  Revision skipped_ = 0;          // the last skip that was read, also behind the point
-  Revision dropped_writes_ = 0;   // Each of them has used one revision at most.
-  SignerList signers_;            // by the blocks that NoteList has seen
+  Revision revision_before_ = 0;  // Before last_kept_; 0 if no restore can end there.
+  Revision skipped_ = 0;          // The highest kSkip target, even in dropped blocks.
+  Revision dropped_writes_ = 0;   // Each used at most one revision.
+  SignerList signers_;            // As of the last RecordSignerList.
   NewCluster made_;
 };
 
@@ -287,7 +287,7 @@ Result<NewCluster> Fill(OldChain* old, const RebuildOptions& options, const std:
                         const std::string& partial) {
   const RestorePoint& point = options.point;
   const bool keeps_all = !point.slot && !point.revision && !point.time;
-  // A directory needs the genesis block, which a backup with a base has only within that.
+  // Creating a directory needs the genesis block, which a pruned backup has only inside its base.
   const std::string staged = partial + "/" + kStagedBase;
   const auto progress = [&options](std::uint64_t done, std::uint64_t all) {
     options.base_progress(done, 2 * all);

@@ -11,7 +11,7 @@
 namespace cairn::offline {
 namespace {
 
-/// Whole lines; empty if the cluster has its old nodes, and all of them vote.
+/// Returns "" if the members are unchanged and all of them vote.
 std::string NewMembersText(const NewCluster& made) {
   std::vector<NodeId> nodes;
   std::string text;

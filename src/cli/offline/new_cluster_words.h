@@ -1,5 +1,5 @@
 #pragma once
-// What `cairn restore`, `cairn recover` and `cairn import` say of the cluster that they have made.
+// Formats what `cairn restore`, `cairn recover` and `cairn import` report about the new cluster.
 
 #include <string>
 #include <vector>
@@ -9,15 +9,16 @@
 
 namespace cairn::offline {
 
-/// A path as one word of a command that a person copies.
+/// Quotes `word` for a shell, if it needs quoting.
 [[nodiscard]] std::string ShellWord(const std::string& word);
-/// For each directory, the line with the command that starts its node.
+/// Returns one line for each directory, with the command that starts its node.
 [[nodiscard]] std::string StartLines(const std::vector<NewDirectory>& directories);
-/// A list. Fields: id incarnation directory role.
+/// Returns an array of objects with the fields id, incarnation, directory and role.
 [[nodiscard]] text::Json DirectoriesJson(const std::vector<NewDirectory>& directories);
-/// What operators and clients must know: whole lines.
+/// Returns the lines that explain the consequences for operators and clients.
 [[nodiscard]] std::string ConsequencesText(const NewCluster& made);
-/// Fields: tip revision time slot hash new_revision cluster_key accept_recovery recoveries nodes nodes_before.
+/// Returns an object with the fields tip, revision, time, slot, hash, base, new_revision,
+/// cluster_key, accept_recovery, recoveries, nodes and nodes_before.
 [[nodiscard]] text::Json NewClusterJson(const NewCluster& made);
 
 }  // namespace cairn::offline

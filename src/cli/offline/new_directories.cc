@@ -122,8 +122,8 @@ Status NewDirectories::OpenLedgers() {
 }
 
 replica::LedgerWrite NewDirectories::WriteOf(std::vector<BlockPtr> blocks, Slot tip) const {
-  // The first ballot of a new incarnation. It need not be above what old nodes have promised: none of them
-  // is among the new ones, and a wrong message may have driven their ballots to the highest round.
+  // Use the first ballot of a new incarnation. It need not exceed the old nodes' promises: they are
+  // not in the new cluster, and a bad message may have driven their ballots to the highest round.
   const Ballot ballot{1, nodes_.begin()->first, nodes_.begin()->second.incarnation};
   replica::LedgerWrite write;
   write.needed = true;
@@ -150,7 +150,7 @@ void NewDirectories::Close(const BlockPtr& closing) {
   write.promise = true;
   write.head.decided = closing->slot();
   for (const auto& ledger : ledgers_) {
-    // The log needs one head, so that a start can recognize foreign logs (mixed_files.h).
+    // A node needs one head in its log to detect foreign logs (storage/ledger/mixed_files.h).
     ledger->SetLogging(true);
     ledger->Commit(write);
     if (chain::SkipIn(*closing)) {
@@ -174,7 +174,7 @@ Status NewDirectories::Finish(const std::function<Status(const std::string& dire
   Status status = state_->Flush();
   machine_.reset();
   state_.reset();
-  // The check of the ledgers takes processor time, and the copies of the state wait for the disk.
+  // Checking the ledgers is CPU-bound and copying the state is disk-bound, so they run in parallel.
   std::future<Status> checked = std::async([this] { return FinishLedgers(); });
   for (const storage::DataDirectory& directory : directories_) {
     if (status.ok() && &directory != &directories_.front()) {

@@ -1,8 +1,8 @@
 #pragma once
-// The data directories of a cluster while they are made (new_place.h). Each gets the base, if there is one, and
-// the chain above it. That is replayed once, into the first node's state, of which the other nodes get a copy.
+// Writes the data directories of a new cluster. Each gets the base, if any, and the chain after it.
+// The chain is replayed once, into the first node's state, which is then copied to the others.
 //
-//   Make, perhaps SetBase, Append as often as needed, Close, Finish
+// Call order: Create, optionally SetBase, any number of Appends, AppendClosingBlock, Finish.
 
 #include <functional>
 #include <memory>
@@ -19,22 +19,22 @@
 
 namespace cairn::offline {
 
-/// "node3".
+/// Returns a name such as "node3".
 [[nodiscard]] std::string DirectoryName(NodeId node);
-/// The folder beside them that holds a base until the directories exist.
+/// A sibling of the data directories that holds the base until they exist.
 inline constexpr char kStagedBase[] = "base.staged";
 
 [[nodiscard]] std::vector<NodeId> IdsOfNodes(const std::vector<Member>& nodes);
 
-/// Writes the checkpoint with that index into a data directory, durably. `part` gives each part once, in
-/// their order, and has checked it. Its errors are passed on.
+/// Durably writes the checkpoint that `index` describes into a data directory. Calls `part` once
+/// for each part, in order; it must return verified bytes. Passes on the errors of `part`.
 [[nodiscard]] Result<std::shared_ptr<storage::CheckpointFile>> StoreCheckpoint(
     const std::string& directory, const checkpoint::IndexPtr& index,
     const std::function<Result<std::string>(std::size_t number)>& part);
 
 class NewDirectories {
  public:
-  /// `ids`: the nodes that get a directory, ascending. Genesis may name others.
+  /// `ids` lists the nodes that get a directory, ascending. They may differ from those in genesis.
   NewDirectories(BlockPtr genesis, chain::GenesisParameters parameters, std::vector<NodeId> ids,
                  std::string place)
       : genesis_(std::move(genesis)),
@@ -42,29 +42,28 @@ class NewDirectories {
         ids_(std::move(ids)),
         place_(std::move(place)) {}
 
-  /// Makes them in the place, and marks it as unfinished. All other functions require that.
+  /// Creates the directories in `parent`, and marks `parent` as unfinished. Must be called first.
   [[nodiscard]] Status Make();
-  /// The incarnation and the key of each node.
+  /// Returns the incarnation and signing key of each node.
   [[nodiscard]] const Signers& nodes() const { return nodes_; }
-  /// SetBase replaces it.
+  /// SetBase invalidates the returned reference.
   [[nodiscard]] kv::StateMachine& machine() { return *machine_; }
   [[nodiscard]] const storage::BaseFile& base() const { return *base_; }
-  /// The path of the first node's directory.
+  /// Returns the path of the first node's directory.
   [[nodiscard]] const std::string& first() const { return directories_.front().path(); }
 
-  /// Makes the file the base of all nodes, and loads the state from it. `progress` gets the bytes of the
-  /// work that is done, and of all. Integrity if the file has no sound state of this cluster. Requires: the
-  /// file lies in checkpoints/ of first(); no block was appended.
+  /// Makes `file` the base of all nodes and loads the state from it, reporting progress in bytes.
+  /// Returns kIntegrity if the file is not a valid state of this cluster. Requires: the file is in
+  /// checkpoints/ of first_path(), and no block has been appended.
   [[nodiscard]] Status SetBase(
       const std::shared_ptr<storage::CheckpointFile>& file,
       const std::function<void(std::uint64_t done, std::uint64_t all)>& progress);
-  /// Appends the blocks to all ledgers. `apply` runs as soon as the state may apply them.
+  /// Appends the blocks to all ledgers. Calls `apply` as soon as the first ledger has them.
   void Append(const std::vector<BlockPtr>& blocks, const std::function<void()>& apply);
-  /// Ends the chain with the block, which follows the last applied one. Blocks above it are dropped.
-  /// A block that ends with kSkip begins a new era.
+  /// Appends and applies the final block, which must follow the last applied one and replaces any
+  /// later blocks. If it ends with kSkip, it begins a new era.
   void Close(const BlockPtr& closing);
-  /// Closes all files, opens each ledger again to check it, and makes all files durable. `add`, if given,
-  /// puts further files into each directory.
+  /// Closes and syncs all files, and rechecks each ledger. Calls `add_files` for each directory.
   [[nodiscard]] Status Finish(const std::function<Status(const std::string& directory)>& add = {});
 
  private:

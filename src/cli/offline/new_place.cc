@@ -17,10 +17,10 @@
 namespace cairn::offline {
 namespace {
 
-// A block is written to the ledger's log and to its tables, and its values to the state. The log is deleted.
+// A block goes to the ledger's log and tables, and its values to the state. The log is deleted.
 constexpr std::uintmax_t kRoomFactor = 2;
 constexpr std::uintmax_t kRoomForRest = std::uintmax_t{16} << 20;
-/// The work folder within an existing directory, which may be a mount point and so can't be replaced.
+/// The work directory inside an existing output, which may be a mount point and can't be replaced.
 constexpr char kInnerPartial[] = "nodes.partial";
 static_assert(std::string_view(kInnerPartial).ends_with(storage::kUnfinishedEnding));
 
@@ -31,7 +31,7 @@ bool IsEmptyPlace(const std::string& place) {
          });
 }
 
-/// Moves the finished directories of the nodes into `place`, and deletes `partial`.
+/// Moves the nodes' finished directories into `out_path`, and deletes `partial`.
 Status MoveNodesUp(const std::string& partial, const std::string& place) {
   for (NodeId node = 1; node <= kMaxNodes; ++node) {
     const std::string name = "/" + DirectoryName(node);
@@ -43,7 +43,7 @@ Status MoveNodesUp(const std::string& partial, const std::string& place) {
   return storage::DeleteTree(partial);
 }
 
-/// Makes the place and locks it. Usage if another process works there.
+/// Creates and locks the work directory. Returns kUsage if another process has locked it.
 Result<storage::FileDescriptor> TakePartial(const std::string& partial) {
   CAIRN_RETURN_IF_ERROR(storage::MakeDirectories(partial));
   storage::FileDescriptor folder(::open(partial.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
@@ -57,7 +57,7 @@ Result<storage::FileDescriptor> TakePartial(const std::string& partial) {
   return folder;
 }
 
-/// Removes what an earlier attempt left. Usage if anything there can't come from one.
+/// Removes the leftovers of an earlier attempt. Returns kUsage if there is anything else.
 Status ClearPartial(const std::string& partial) {
   const Result<std::vector<std::string>> names = storage::ListNames(partial);
   CAIRN_RETURN_IF_ERROR(names.status());
@@ -78,7 +78,7 @@ Status ClearPartial(const std::string& partial) {
     }
   }
   Status status;
-  for (const std::string& name : names.value()) {  // The mark sorts last, so it goes last.
+  for (const std::string& name : names.value()) {  // The mark sorts last, so it is deleted last.
     status = status.ok() ? storage::DeleteTree(fmt::format("{}/{}", partial, name)) : status;
   }
   return status;
@@ -131,7 +131,7 @@ Status MakePlace(const std::string& out, const FillPlace& fill) {
     return removed.ok() ? status
                         : Status(status.code(), status.message() + " " + removed.message());
   }
-  // Under the new name the mark means nothing, so it does no harm if it stays.
+  // The mark has no effect after the rename, so failing to delete it is harmless.
   (void)storage::DeleteDurably(place + "/" + storage::kUnfinishedMark);
   return Status::Ok();
 }

@@ -1,6 +1,6 @@
 #pragma once
-// The folder in which `cairn restore`, `cairn recover` and `cairn import` make the directories of all nodes.
-// A new folder appears whole or not at all. In an existing folder, that holds for each node's directory.
+// Creates the output directory (--out) of `cairn restore`, `cairn recover` and `cairn import`. A
+// new output directory appears atomically. In an existing one, each node's directory does.
 
 #include <cstddef>
 #include <cstdint>
@@ -11,16 +11,17 @@
 
 namespace cairn::offline {
 
-/// Returns kUsage if `out` exists and is not an empty directory. MakePlace checks that too.
+/// Returns kUsage if `out` exists and is not an empty directory.
 [[nodiscard]] Status CheckFree(const std::string& out);
-/// Other unless the disk of `partial` has room for so many bytes of blocks or of a base at each node.
+/// Returns kOther if the disk of `partial` can't hold `bytes` of blocks or base for each node.
 [[nodiscard]] Status CheckRoom(std::uintmax_t bytes, std::size_t nodes, const std::string& partial);
 
-/// Writes durable directories (new_directories.h) into `partial`. `place` is its later name.
+/// Durably writes the nodes' directories into `partial`, which will become `out_path`.
 using FillPlace = std::function<Status(const std::string& place, const std::string& partial)>;
-/// Makes and locks `out`.partial, has it filled, and renames it. After an error it is removed. No node starts
-/// in what a kill leaves there, and the next attempt removes that. If `out` is an empty directory, the
-/// work folder is `out`/nodes.partial. Returns kUsage if CheckFree does, or if another command works there.
+/// Creates and locks the work directory `out`.partial (`out`/nodes.partial if `out` is an empty
+/// directory), calls `fill`, and moves the result to `out`, or removes it after an error. No node
+/// starts on what a killed run leaves, and the next attempt removes it. Returns kUsage if
+/// CheckOutputUnused fails, or if the work directory is locked or holds unrelated files.
 [[nodiscard]] Status MakePlace(const std::string& out, const FillPlace& fill);
 
 }  // namespace cairn::offline

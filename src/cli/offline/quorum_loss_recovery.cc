@@ -77,7 +77,7 @@ std::string SurvivorText(const Survivor& survivor) {
   return text;
 }
 
-/// The highest slot of which it is known that a survivor had it, and has lost it or gives it up.
+/// Returns the highest slot that a survivor is known to have had, but has lost or discards.
 Slot HighestLost(const Survivors& survivors) {
   Slot highest = 0;
   for (const Survivor& survivor : survivors.all) {
@@ -87,7 +87,6 @@ Slot HighestLost(const Survivors& survivors) {
   return highest;
 }
 
-/// The nodes of the new cluster.
 Result<std::vector<Member>> NodesToRecover(const RecoverCommand& command,
                                            const Survivors& survivors, const Members& members) {
   if (command.config.empty()) {
@@ -106,7 +105,7 @@ Result<std::vector<Member>> NodesToRecover(const RecoverCommand& command,
   return config::TableEntriesOf(file.value());
 }
 
-/// Everything that the operator must know before deciding. `nodes`: of the new cluster.
+/// Describes what the operator must know before deciding. `nodes` are those of the new cluster.
 std::string Situation(const Survivors& survivors, std::size_t chosen, const Members& members,
                       const std::vector<Member>& nodes) {
   const chain::GenesisParameters& cluster = survivors.parameters;
@@ -139,7 +138,7 @@ std::string Situation(const Survivors& survivors, std::size_t chosen, const Memb
                members.RemovalOf(each.node(), life) == nullptr;
       }));
   const std::size_t voters = members.CountVoters();
-  // Nodes would wait for ever for a block that none of them has.
+  // Advise a normal restart only if no block is lost: the nodes would wait for it forever.
   if (whole >= QuorumOf(voters) && lost <= best.head().tip) {
     text += fmt::format(
         "\nSTOP: directories of {} of {} nodes are here. If {} of them were never wiped or "
@@ -159,7 +158,7 @@ Status CheckName(const RecoverCommand& command, const std::string& name, std::is
   std::string typed = command.cluster_name.value_or("");
   if (!command.cluster_name) {
     err << "\nType the name of the cluster to continue; anything else cancels: " << std::flush;
-    std::array<char, 1024> line{};  // more than any name
+    std::array<char, 1024> line{};  // Longer than any cluster name.
     in.getline(line.data(), line.size());
     text::LineReader reader(line.data());
     typed = reader.Next().value_or(text::Line{}).text;
@@ -175,8 +174,8 @@ Status CheckName(const RecoverCommand& command, const std::string& name, std::is
                              "--cluster-name.");
 }
 
-/// True if the path exists or can't be checked. Only the commands that are shown depend on it:
-/// whoever runs them sees what is in the way.
+/// Returns true if the path exists or can't be checked. Only the printed commands depend on this,
+/// and whoever runs them sees any conflict.
 bool Stands(const std::string& path) {
   const Result<bool> exists = storage::Exists(path);
   return !exists.ok() || exists.value();
@@ -190,8 +189,8 @@ std::string FreeName(const std::string& path) {
   return name;
 }
 
-/// The node's data directory, if it lies beside the survivor's and has the name that `cairn server`
-/// uses; otherwise a placeholder.
+/// Returns the node's default data directory beside the survivor's, or a placeholder if the
+/// survivor's directory does not have the default name.
 std::string PlaceOf(NodeId node, const Survivor& survivor) {
   const std::filesystem::path path(survivor.path());
   const bool usual = path.filename() == fmt::format("node{}", survivor.node());
@@ -199,7 +198,7 @@ std::string PlaceOf(NodeId node, const Survivor& survivor) {
                : fmt::format("DATA-OF-NODE-{}", node);
 }
 
-/// The commands that replace the node's old directory by its new one.
+/// Returns the shell commands that replace the node's old directory with the new one.
 std::vector<std::string> CommandsFor(const NewDirectory& directory, const Survivor& survivor) {
   const std::string place = PlaceOf(directory.node, survivor);
   std::vector<std::string> commands;

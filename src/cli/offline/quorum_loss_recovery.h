@@ -1,8 +1,8 @@
 #pragma once
-// `cairn recover DIR…`: when a majority of the disks is lost, no rule can help, and an operator
-// decides that the cluster goes on from what a survivor holds. This command shows what the
-// survivors hold and what may be lost, asks for the cluster's name, and makes new directories for
-// all nodes (new_cluster.h). It never changes the old ones.
+// `cairn recover DIR…` lets an operator continue a cluster from a surviving directory after a
+// majority of the disks is lost, which the protocol can't repair. It shows what the survivors hold
+// and what may be lost, asks for the cluster's name as confirmation, and creates new directories
+// for all nodes (new_cluster.h). It never changes the old directories.
 
 #include <iosfwd>
 #include <optional>
@@ -18,14 +18,14 @@ struct RecoverCommand {
   std::string out;                          ///< Default: `recovered` beside the first directory.
   std::optional<std::string> cluster_name;  ///< If not given, the command asks for it.
   bool json = false;
-  std::optional<Slot> up_to = {};  ///< The blocks above it are given up.
-  /// The cluster file with the nodes of the new cluster; empty: it has the chain's members.
+  std::optional<Slot> up_to = {};  ///< Blocks after this slot are discarded.
+  /// The cluster file that lists the new nodes. If empty, the chain's members are kept.
   std::string config = {};
   std::optional<Revision> bump = {};  ///< See RebuildOptions.
 };
 
-/// Prints the result to `out` and everything else to `err`. Returns the exit code: 2 if the name
-/// was not that of the cluster; then nothing has changed.
+/// Prints the result to `out` and everything else to `err`, and returns the exit code. If the
+/// cluster name does not match, changes nothing and returns 2.
 [[nodiscard]] int RunRecover(const RecoverCommand& command, std::istream& in, std::ostream& out,
                              std::ostream& err);
 

@@ -22,7 +22,7 @@ namespace {
 constexpr std::string_view kScratchName = "cairn-verify-";
 constexpr std::string_view kRandomPart = "XXXXXX";
 
-/// Not valid unless the path is a folder of this user that no process has locked.
+/// Returns an invalid descriptor unless the path is an unlocked directory that this user owns.
 storage::FileDescriptor LockFolder(const std::string& path) {
   storage::FileDescriptor folder(
       ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
@@ -39,7 +39,7 @@ void RemoveLeftovers(const std::string& parent) {
         name.size() != kScratchName.size() + kRandomPart.size()) {
       continue;
     }
-    // A folder is locked before it gets its table.
+    // A run locks its directory before it creates the table, so one without a table may be in use.
     const std::string path = parent + "/" + name;
     if (const auto used = storage::Exists(path + "/replay");
         used.ok() && used.value() && LockFolder(path).valid()) {

@@ -1,6 +1,6 @@
 #pragma once
-// A table for the replay of `cairn verify`, or the rows of `cairn import`. It is a state like a node's, so it
-// needs no more memory than a node, in a folder of its own in $TMPDIR, or else in /var/tmp, which is on a disk.
+// A temporary on-disk state for the replays of `cairn verify` and the rows of `cairn import`. It
+// needs no more memory than a node's state, and has its own directory in $TMPDIR or /var/tmp.
 
 #include <cstdint>
 #include <memory>
@@ -12,32 +12,32 @@
 
 namespace cairn::offline {
 
-/// For a table that was loaded from a checkpoint for which nothing has vouched yet. Integrity unless a state
-/// machine can go on from it, with the block above `last`.
+/// Validates a table that was loaded from a checkpoint that is not yet authenticated. Returns an
+/// error if kv::CheckFormat fails, and kIntegrity if the table is not the state after block `last`.
 [[nodiscard]] Status CheckStateOfBase(const kv::Table& table, const Block& last);
 
 class ScratchState {
  public:
-  /// Makes an empty state. Removes the folders that killed runs of this user have left. Other if no folder
-  /// can be made, or if fewer than `bytes` are free there.
+  /// Creates an empty state, and removes the directories that this user's killed runs have left.
+  /// Returns kOther if the directory can't be created or has fewer than `bytes` free.
   static Result<std::unique_ptr<ScratchState>> Make(std::uintmax_t bytes,
                                                     storage::State::Options options = {});
-  /// Removes the folder.
+  /// Removes the directory.
   ~ScratchState();
   ScratchState(const ScratchState&) = delete;
   ScratchState& operator=(const ScratchState&) = delete;
 
   [[nodiscard]] storage::State* state() const { return state_.get(); }
-  /// Other if fewer than `bytes` are free in its folder.
+  /// Returns kOther if the directory has fewer than `bytes` free.
   [[nodiscard]] Status CheckRoom(std::uintmax_t bytes) const;
-  /// The folder may take other files, too.
+  /// Returns the directory. The caller may put other files there.
   [[nodiscard]] const std::string& path() const { return path_; }
 
  private:
   explicit ScratchState(std::string path);
 
   std::string path_;
-  storage::FileDescriptor lock_;  // Of the folder, while it is in use.
+  storage::FileDescriptor lock_;  // Locks the directory while it is in use.
   std::unique_ptr<storage::State> state_;
 };
 

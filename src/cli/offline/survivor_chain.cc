@@ -20,7 +20,7 @@
 namespace cairn::offline {
 namespace {
 
-/// Deletes the signed heads that cover blocks above `tip`: those are no part of the new chain.
+/// Deletes the signed heads that cover blocks after `tip`, which are not in the new chain.
 Status DropHeadsAbove(const std::string& directory, Slot tip) {
   const std::string heads = directory + "/history/heads";
   const Result<std::vector<std::string>> names = storage::ListFiles(heads, "");
@@ -33,7 +33,7 @@ Status DropHeadsAbove(const std::string& directory, Slot tip) {
   return status;
 }
 
-/// The block of the survivor's base, and the members after it. Nothing if the file is damaged there.
+/// Returns the block at the survivor's base and the members after it, or nullopt if unreadable.
 std::optional<std::pair<BlockPtr, Members>> MembersAtBase(const Survivor& owner) {
   const auto file = storage::CheckpointFile::Open(owner.path(), owner.base(),
                                                   owner.ledger->record().lifecycle.digest);
@@ -43,7 +43,7 @@ std::optional<std::pair<BlockPtr, Members>> MembersAtBase(const Survivor& owner)
     return std::nullopt;
   }
   kv::MemoryTable rows;
-  for (const char* key : {"c", "n"}) {  // core/kv/state_machine.h
+  for (const char* key : {"c", "n"}) {  // The members' rows (core/kv/state_machine.h).
     const Result<std::string> row = checkpoint::ReadTableRow(file.value()->reader(), key);
     if (row.ok()) {
       rows.Put(key, row.value());
@@ -58,7 +58,7 @@ std::optional<std::pair<BlockPtr, Members>> MembersAtBase(const Survivor& owner)
 }  // namespace
 
 Members SurvivorChain::ReadMembers() const {
-  // It begins at the highest block of the chain for which a state or a base has the members.
+  // Start at the highest block of the chain for which a state or a base records the members.
   BlockPtr block = survivors_.genesis;
   Members members = Founders(survivors_.parameters.nodes);
   for (const Survivor& survivor : survivors_.all) {
@@ -112,7 +112,7 @@ std::uintmax_t SurvivorChain::bytes() const {
 }
 
 Slot SurvivorChain::DoubtedUpTo(Slot tip) const {
-  // The chosen chain holds all that any survivor knows as decided.
+  // The chosen chain contains every block that any survivor knows to be decided.
   const Slot decided = std::ranges::max_element(survivors_.all, {}, &Survivor::decided)->decided;
   return tip - std::min(tip, decided);
 }
@@ -202,8 +202,8 @@ Result<std::vector<BlockPtr>> SurvivorChain::Next() {
   return blocks;
 }
 
-/// The block that stands on that one. Where the chosen survivor is in doubt, those that are certain
-/// of the slot come first.
+/// If the chosen survivor's block is uncertain or pruned, this prefers survivors that know the slot
+/// to be decided.
 Result<BlockPtr> SurvivorChain::Above(const Block& below) const {
   const Slot slot = below.slot() + 1;
   std::vector<const Survivor*> sources = {&chosen_};

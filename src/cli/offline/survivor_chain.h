@@ -1,6 +1,6 @@
 #pragma once
-// The chain of the chosen survivor up to its tip. A block that it has lost is taken from another survivor.
-// The chain begins at the highest base of any survivor whose parts can all be read in some directory.
+// Reads the chosen survivor's chain up to its tip, and takes missing blocks from other survivors.
+// The chain begins at the highest base of which each part is readable in some directory.
 
 #include "cli/offline/old_chain.h"
 #include "cli/offline/survivors.h"
@@ -9,26 +9,26 @@ namespace cairn::offline {
 
 class SurvivorChain final : public OldChain {
  public:
-  /// `survivors` must outlive it.
+  /// `survivors` must outlive this object.
   SurvivorChain(const Survivors& survivors, std::size_t chosen)
       : survivors_(survivors), chosen_(survivors.all[chosen]), last_(survivors.genesis) {}
 
-  /// Usage if the chain has no block but genesis.
+  /// Returns kUsage if the chain has no usable block after genesis.
   [[nodiscard]] Status CheckFormed() const;
-  /// The members at the tip. If a block can't be read, they are those before it, and Next will fail there.
+  /// Returns the members at the tip, or before the first unreadable block (at which Next fails).
   [[nodiscard]] Members ReadMembers() const;
 
   [[nodiscard]] const BlockPtr& genesis() const override { return survivors_.genesis; }
   [[nodiscard]] std::uintmax_t bytes() const override;
   [[nodiscard]] Slot DoubtedUpTo(Slot tip) const override;
-  /// Integrity if all survivors are pruned, and no base can be read.
+  /// Returns kIntegrity if all survivors are pruned and no base is readable.
   [[nodiscard]] Result<Base> Open(const std::string& directory, const Progress& progress) override;
-  /// Integrity, naming the slot, if a block is missing or damaged. The errors of CheckFormed.
+  /// Returns kIntegrity, naming the slot, for a lost or damaged block. Also fails like CheckFormed.
   [[nodiscard]] Result<std::vector<BlockPtr>> Next() override;
   [[nodiscard]] Status CopyHeads(const std::string& directory, Slot tip) const override;
 
  private:
-  /// Whether that survivor's base lies in the chosen chain, as far as their blocks tell.
+  /// Returns true if `owner` has a base within the chosen chain, and no block contradicts it.
   [[nodiscard]] bool HasBaseOf(const Survivor& owner) const;
   [[nodiscard]] Result<Base> CopyBaseOf(const Survivor& owner, const std::string& directory,
                                         const Progress& progress) const;

@@ -17,9 +17,9 @@
 namespace cairn::offline {
 namespace {
 
-/// What the state has applied. It was decided, even if the ledger's lower bound was not updated any
-/// more. A damaged state has applied nothing. A state that can't be read is an error: it may know
-/// more. Sets `by_state` if the state is sound.
+/// Returns the state's applied position, which is decided even if the ledger's decided slot lags. A
+/// damaged state counts as empty, but an I/O error is returned because the state may know more.
+/// Sets `state_members` if the state is valid.
 Result<kv::Position> AppliedBy(const storage::DataDirectory& directory,
                                std::optional<MembersAtBlock>* by_state) {
   storage::State::Options read_only;
@@ -39,7 +39,6 @@ Result<kv::Position> AppliedBy(const storage::DataDirectory& directory,
   return position.value();
 }
 
-/// The highest tip that these guards remember.
 Slot TipOfGuards(const std::vector<std::string>& paths) {
   Slot tip = 0;
   for (const std::string& path : paths) {
@@ -50,7 +49,6 @@ Slot TipOfGuards(const std::vector<std::string>& paths) {
   return tip;
 }
 
-/// The paths in quarantine/ whose names begin so.
 Result<std::vector<std::string>> InQuarantine(const storage::DataDirectory& directory,
                                               std::string_view beginning) {
   const auto names = storage::ListNames(directory.Sub("quarantine"));
@@ -66,8 +64,8 @@ Result<std::vector<std::string>> InQuarantine(const storage::DataDirectory& dire
   return paths;
 }
 
-/// True if `one` holds what `other` knows as decided. Integrity if both know different blocks as
-/// decided there.
+/// Returns true if `survivor` holds every block that `other` knows to be decided. Returns
+/// kIntegrity if they have different decided blocks at that slot.
 Result<bool> Covers(const Survivor& one, const Survivor& other) {
   const Slot slot = other.decided;
   if (one.head().tip < slot) {
@@ -83,7 +81,7 @@ Result<bool> Covers(const Survivor& one, const Survivor& other) {
     return true;
   }
   if (!both || one.decided < slot || one.ledger->InDoubt(slot) || other.ledger->InDoubt(slot)) {
-    return one.decided >= slot;  // What both know as decided is the same.
+    return one.decided >= slot;  // Decided blocks are the same everywhere.
   }
   return Status::Integrity(one.name() + " and " + other.name() + " both know slot " +
                            std::to_string(slot) + " as decided, with different blocks: " +
@@ -92,14 +90,14 @@ Result<bool> Covers(const Survivor& one, const Survivor& other) {
                            "only the one that you trust.");
 }
 
-/// Whether `one` has the last block of `other`, and more.
+/// Returns true if `survivor` has the last block of `other` and further blocks.
 bool Continues(const Survivor& one, const Survivor& other) {
   const auto block = one.ledger->Read(other.head().tip);
   return one.head().tip > other.head().tip && block.ok() && block.value() != nullptr &&
          block.value()->hash == other.ledger->record().tip_hash;
 }
 
-/// The ledgers of one directory, the present one first.
+/// Opens all ledgers of one directory, the current one first.
 class Ledgers {
  public:
   Ledgers(storage::DataDirectory directory, std::optional<Slot> up_to)
@@ -124,7 +122,7 @@ class Ledgers {
   }
 
  private:
-  /// Returns what its node would say of it.
+  /// Adds the current ledger, and returns the error that its node would report at startup.
   Status AddPresent() {
     storage::Ledger::Options options;
     options.read_only = true;
@@ -159,7 +157,7 @@ class Ledgers {
     survivor.decided = std::max(survivor.head().decided, fits ? applied_.applied : 0);
     survivor.remembered = std::max(
         {survivor.ledger->named_tip(), applied_.applied, flaw.empty() ? 0 : TipOfGuards(guards)});
-    // What was put aside may be of the cluster before a recovery. Then the present ledger is right.
+    // A quarantined ledger may predate a recovery. If it contradicts the current one, skip it.
     const auto contradicts = [&survivor](const Survivor& present) {
       return Covers(present, survivor).status().code() == Code::kIntegrity ||
              Covers(survivor, present).status().code() == Code::kIntegrity;
@@ -270,7 +268,7 @@ Result<std::size_t> ChooseSurvivor(const std::vector<Survivor>& survivors) {
     }
   }
   CAIRN_CHECK(best.has_value(), "the one with the greatest decided slot holds all that is decided");
-  // A log that has lost its end may lack what its ballot had adopted.
+  // A log that has lost its end may lack blocks that its ballot had adopted.
   const Survivor& first = survivors[*best];
   for (std::size_t i = 0; first.remembered > first.head().tip && i < survivors.size(); ++i) {
     if (Continues(survivors[i], first) && (&survivors[*best] == &first || rank(i) > rank(*best))) {

@@ -1,20 +1,19 @@
 #pragma once
-// What is left of a cluster: the directories of stopped nodes, compared with each other. When no
-// majority is left, one of them is chosen as the base of a new cluster (quorum_loss_recovery.h).
+// Opens and compares the surviving data directories of a cluster that has lost its majority, and
+// chooses the one from which a new cluster continues (quorum_loss_recovery.h).
 //
-// With a quorum, its promises would decide which one (R3). Without a quorum, these rules do:
+// With a quorum, the promises would decide (R3). Without one, the choice follows these rules:
 //
-//   1 it must hold every block that any of the others knows as decided: those are certain (R5),
-//     and what a node has learned as decided says nothing about its accepted ballot (R4)
-//   2 of those that do, the one with the greatest (accepted ballot, tip), as R3 has it
+// 1. The survivor must hold every block that any other knows to be decided. Those blocks are final
+//    (R5), and a node's decided slot implies nothing about its accepted ballot (R4).
+// 2. Among these, the greatest (accepted ballot, tip) wins, as in R3.
 //
-// A survivor with the greatest decided slot always passes the first test. Blocks that were decided
-// but that no survivor knows can't be found here; the second rule keeps their number as small as
-// possible.
+// The survivor with the greatest decided slot always satisfies rule 1. Blocks whose decision no
+// survivor knows can't be identified; rule 2 loses as few of them as possible.
 //
-// Every ledger in a directory is a survivor, also a damaged one and those in quarantine/, with as
-// much of its chain as verifies (storage/salvage/readable_chain.h). One that has lost its end gives way to
-// any that continues it.
+// Every ledger in a directory is a survivor, including damaged and quarantined ones, with as much
+// of its chain as verifies (storage/salvage/readable_chain.h). If the winner has lost the end of
+// its log, a survivor that continues it is chosen instead.
 
 #include <memory>
 #include <optional>
@@ -36,23 +35,23 @@ struct MembersAtBlock {
   Members members = {};
 };
 
-/// A ledger in a stopped node's directory, open for reading. Nobody else can use that meanwhile.
+/// A ledger in a stopped node's directory, open for reading. The directory is locked meanwhile.
 struct Survivor {
   std::shared_ptr<const storage::DataDirectory> directory;
   std::unique_ptr<storage::ReadableChain> ledger;
-  /// Why its node would not start on it, as a sentence; empty if it would.
+  /// Why the node would refuse to start on this ledger; empty if it would start.
   std::string flaw = {};
-  std::vector<std::string> torn = {};  ///< As Ledger::torn.
-  Slot decided = 0;                    ///< By the ledger, or by the state if that has applied more.
-  /// The highest slot that its head, a guard or the state remembers. Above the tip: that is lost.
+  std::vector<std::string> torn = {};  ///< See Ledger::torn.
+  Slot decided = 0;  ///< The ledger's decided slot, or the state's applied slot if higher.
+  /// The highest slot that the head, a guard or the state records. Slots beyond the tip are lost.
   Slot remembered = 0;
   Micros time = 0;                              ///< Time of the tip, since the Unix epoch.
-  std::optional<MembersAtBlock> by_state = {};  ///< Empty: the directory has no sound state.
+  std::optional<MembersAtBlock> by_state = {};  ///< Empty without a valid state.
 
   [[nodiscard]] const replica::LedgerHead& head() const { return ledger->record().head; }
   [[nodiscard]] Slot base() const { return ledger->record().lifecycle.base; }
   [[nodiscard]] const std::string& path() const { return directory->path(); }
-  /// The directory, or the ledger if that is not the directory's present one.
+  /// Returns the directory's path, or the ledger's path if the ledger is quarantined.
   [[nodiscard]] const std::string& name() const {
     return ledger->path() == directory->Sub("ledger") ? path() : ledger->path();
   }
@@ -61,19 +60,19 @@ struct Survivor {
 
 struct Survivors {
   std::vector<Survivor> all;
-  chain::GenesisParameters parameters;  ///< Of the cluster to which they all belong.
+  chain::GenesisParameters parameters;  ///< Shared by all survivors.
   BlockPtr genesis;
 };
 
-/// Reads the ledgers of all directories, up to that slot, and changes nothing but the LOCK of each.
-/// Integrity if no ledger of a directory can be read: only the caller may leave it out. Usage if a
-/// path is not a node's directory, is named twice, or belongs to another cluster than the first;
-/// Other if a node is running on one (the message names its process).
+/// Reads the ledgers of all directories up to slot `up_to`, and changes only their LOCK files.
+/// Returns kIntegrity if a directory has no readable ledger: only the caller may omit it. Returns
+/// kUsage if a path is not a data directory, is repeated, or belongs to a different cluster than
+/// the first. Returns kOther, naming the process, if a node is running on a directory.
 [[nodiscard]] Result<Survivors> OpenSurvivors(const std::vector<std::string>& paths,
                                               std::optional<Slot> up_to = std::nullopt);
 
-/// The index of the survivor to go on from. Integrity, naming both, if two of them know different
-/// blocks as decided at one slot, which must never happen.
+/// Returns the index of the survivor to continue from. Returns kIntegrity, naming both, if two
+/// survivors have different decided blocks at one slot, which must never happen.
 [[nodiscard]] Result<std::size_t> ChooseSurvivor(const std::vector<Survivor>& survivors);
 
 }  // namespace cairn::offline

@@ -33,8 +33,7 @@ VerifyReport Failed(VerifyReport report, Status problem, std::optional<Slot> slo
   return report;
 }
 
-/// Walks through the chain from the genesis block up, and stops at the first block that does not
-/// verify.
+/// Verifies the chain in ascending order, and stops at the first bad block.
 class ChainWalk {
  public:
   ChainWalk(const storage::Ledger* ledger, const storage::DataDirectory* directory,
@@ -129,8 +128,8 @@ class ChainWalk {
         "backup.",
         report_.base, directory_->path(), ledger_->base_digest().Hex(), other_digest_->Hex()));
   }
-  /// A broken link has two ends. To find out which is wrong, this checks the chain from the head
-  /// down: there each block names the right hash of the one below.
+  /// Records a failure and returns false. Either end of a broken link may be wrong, so this checks
+  /// the chain from the head down, where each block names the correct hash of its parent.
   bool Bad(Slot slot, Status status) {
     const storage::Ledger::Checked checked =
         ledger_->Check(0, ledger_->head().tip, ledger_->tip_hash());
@@ -160,10 +159,10 @@ class ChainWalk {
   VerifyReport report_;
   BlockPtr last_;
   const replica::Hole* above_hole_ = nullptr;
-  std::optional<Hash> other_digest_;  // of a kPrune that names the slot of the base
+  std::optional<Hash> other_digest_;  // From a kPrune for the base's slot.
 };
 
-/// Checks that head, guard and identity fit each other.
+/// Checks that the head, guard and identity agree.
 Status CheckMemory(const storage::DataDirectory& directory) {
   storage::Ledger::Options options;
   options.read_only = true;
@@ -187,22 +186,22 @@ Status HolesText(const storage::DataDirectory& directory, const std::vector<repl
                   directory.Sub("ledger"), one ? "slot" : "slots", slots, one ? "is" : "are"));
 }
 
-/// The state, and its replay if there is one for the comparison.
+/// The stored state, and the replay to compare it with, if a replay is possible.
 struct StateInDoubt {
   std::unique_ptr<storage::State> state;
   std::unique_ptr<ScratchState> scratch;
-  std::unique_ptr<kv::MemoryTable> memory;  // If there can be no scratch.
+  std::unique_ptr<kv::MemoryTable> memory;  // Used if there is no scratch state.
   std::optional<StateReplay> replay;
   Status problem;
   std::vector<std::string> notes;
 };
 using BasePtr = std::shared_ptr<storage::BaseFile>;
 
-/// A table for the replay of the state in `path`: that of the base, or an empty one.
+/// Returns a table for replaying the state in `path`, loaded with the base if there is one.
 kv::Table* TableForReplay(const std::string& path, const BasePtr& base, StateInDoubt* doubt) {
   // Writing an overlay of large values takes three times its size in memory.
   constexpr std::size_t kMemory = std::size_t{4} << 20;
-  // A merge of its tables needs their room once more.
+  // RocksDB's compaction can double the space needed.
   auto scratch =
       ScratchState::Make(2 * (storage::BytesOfFiles(path) + storage::PlacedBytes(*doubt->state)),
                          {.overlay_bytes = kMemory, .read_bytes = kMemory});
@@ -215,7 +214,7 @@ kv::Table* TableForReplay(const std::string& path, const BasePtr& base, StateInD
     doubt->scratch->state()->SetRebuilding(true);
     return doubt->scratch->state();
   }
-  // Said at once: the memory may not suffice.
+  // Print the note immediately, because the replay may run out of memory.
   std::cerr << "note: the chain is replayed in memory, not on a disk: " << status.message()
             << ". Name another directory with TMPDIR.\n";
   doubt->memory = std::make_unique<kv::MemoryTable>();
@@ -264,7 +263,7 @@ StateInDoubt OpenState(const storage::DataDirectory& directory, const storage::L
   return doubt;
 }
 
-/// Checks the file of the base, and begins the history with it.
+/// Verifies the base's file, and initializes `history` from it.
 Status CheckBase(const storage::DataDirectory& directory, storage::Ledger* ledger,
                  const BasePtr& base, HistoryCheck* history) {
   Status status = storage::OpenBase(directory.path(), ledger, base, /*verifies=*/true);
@@ -281,7 +280,7 @@ Status CheckBase(const storage::DataDirectory& directory, storage::Ledger* ledge
   return status.ok() ? history->Begin(*base) : status;
 }
 
-/// Checks everything except the blocks. The blocks are the truth, so they are checked first.
+/// Runs after the blocks are verified, because everything else is compared against them.
 VerifyReport JudgeRest(VerifyReport report, const storage::DataDirectory& directory,
                        const StateInDoubt& doubt) {
   if (Status memory = CheckMemory(directory); !memory.ok()) {

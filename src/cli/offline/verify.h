@@ -1,7 +1,7 @@
 #pragma once
-// `cairn verify DIR` checks the disk of a stopped node: whether its blocks form the chain that the
-// directory names, whether its memory of its promises is complete, and whether its state is the
-// replay of its chain.
+// `cairn verify DIR` checks the data directory of a stopped node: the blocks must form the chain
+// that the directory names, the durable record of promises must be complete, and the state must
+// equal a replay of the chain.
 
 #include <cstdint>
 #include <optional>
@@ -27,30 +27,30 @@ struct VerifyReport {
   Hash tip_hash;
   Slot decided = 0;
   Slot base = 0;  ///< The blocks between genesis and this slot are pruned, and are not counted.
-  Slot base_agreed_at = 0;  ///< The slot of the kPrune with the base's digest; 0: none was read.
+  Slot base_agreed_at = 0;           ///< The slot of the kPrune with the base's digest; 0 if none.
   std::vector<replica::Hole> holes;  ///< Decided blocks that are known to be lost.
-  std::optional<Slot> state;         ///< The slot that the compared state has applied.
+  std::optional<Slot> state;         ///< The applied slot of the state, if it was compared.
   std::optional<Slot> first_bad;
-  Status problem;  ///< If not ok: the first problem, as a sentence.
-  /// Other problems, one sentence each. An altered head, for example, also shows in the blocks.
+  Status problem;  ///< The first problem, unless `ok`.
+  /// Further problems. For example, an altered head also causes a mismatch in the blocks.
   std::vector<std::string> besides;
-  /// What a power loss left of an unfinished write, one sentence each. This is not a fault.
+  /// Describes the unfinished writes that a power loss left behind. These are not errors.
   std::vector<std::string> torn;
-  /// What else a person should know, one sentence each. These are no faults either.
+  /// Other messages for the user. These are not errors either.
   std::vector<std::string> notes;
 };
 
-/// Reads every block (hash, nonce, requests root and thereby all values, link, and the tip's hash
-/// as the head names it). Then it checks whether ledger, guard and identity fit each other, whether
-/// blocks are known to be lost, and whether state/ is the replay of the chain up to the slot that
-/// it has applied (scratch_state.h says where that is made). Last come history/ with its heads, and
-/// the checksums of the ledger's tables and of versions/. Changes nothing in the directory.
+/// Verifies the directory without changing it. Checks, in this order:
 ///
-/// With a base, it first checks the whole checkpoint file against the digest in the ledger. The blocks are
-/// then read from the base on, and the replay begins with the file's state. The base's kPrune must name that digest.
+/// - the base, if any, against the digest in the ledger; its kPrune must name the same digest
+/// - each block from the base on: hash, nonce, requests root (and so all values), parent link, and
+///   the tip's hash against the head
+/// - that ledger, guard and identity agree, and that no blocks are known to be lost
+/// - that state/ equals a replay from the base up to its applied slot (see scratch_state.h)
+/// - history/ with its signed heads, and the checksums of the ledger's tables and of versions/
 [[nodiscard]] VerifyReport Verify(const std::string& directory);
 
-/// Prints the report. Returns the exit code (6 if anything does not verify).
+/// Runs Verify, prints the report, and returns the exit code (6 if the directory is damaged).
 [[nodiscard]] int RunVerify(const VerifyCommand& command);
 
 }  // namespace cairn::offline

@@ -20,10 +20,9 @@
 namespace cairn::offline {
 namespace {
 
-/// Files up to this size are replayed in memory.
 constexpr std::uint64_t kSmallBackupBytes = std::uint64_t{4} << 20;
 
-/// Null: the replay takes place in memory. `bytes`: of the files; 0: not known.
+/// Returns null if the replay is to run in memory. `bytes` is the total file size, or 0 if unknown.
 std::unique_ptr<ScratchState> ScratchForBackup(std::uint64_t bytes) {
   if (bytes != 0 && bytes <= kSmallBackupBytes) {
     return nullptr;
@@ -38,7 +37,7 @@ std::unique_ptr<ScratchState> ScratchForBackup(std::uint64_t bytes) {
   return std::move(scratch).value();
 }
 
-/// The table into which a series is replayed, and the place of its base.
+/// Stores the base of a series, and replays its blocks into a table.
 class BackupReplay {
  public:
   BackupReplay(std::uint64_t bytes, system::Progress* progress)
@@ -74,7 +73,7 @@ class BackupReplay {
     return status;
   }
 
-  /// Block 0 comes first, also above a base.
+  /// The first call must pass block 0, even if there is a base.
   void Apply(const Block& block) {
     if (machine_) {
       machine_->Apply(block);

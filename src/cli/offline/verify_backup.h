@@ -1,5 +1,5 @@
 #pragma once
-// For `cairn verify`: reads a series of backup files with all checks, and replays its blocks.
+// Verifies and replays a series of backup files, for `cairn verify` and `cairn backup verify`.
 
 #include <string>
 #include <vector>
@@ -10,11 +10,11 @@ namespace cairn::offline {
 
 struct BackupVerdict {
   backup::Summary series = {};
-  Revision revision = 0;  ///< Of the store after the last block.
+  Revision revision = 0;  ///< The store's revision after the last block.
 };
 
-/// Errors are those of OpenBackupFiles and of backup::SeriesReader. A large backup is replayed on a disk
-/// (scratch_state.h). Progress and notes go to standard error.
+/// Verifies the files, and fails like OpenBackupFiles and backup::SeriesReader. Replays a large
+/// backup on disk (scratch_state.h). Writes progress and notes to stderr.
 [[nodiscard]] Result<BackupVerdict> VerifyBackup(const std::vector<std::string>& paths,
                                                  const chain::Trusted& trusted,
                                                  bool may_end_unsigned = false);

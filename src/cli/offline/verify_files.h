@@ -10,12 +10,12 @@
 
 namespace cairn::offline {
 
-/// Opens state/ or versions/ for reading, and compares all of its checksums. NotFound if there is
-/// none; Integrity if it is damaged.
+/// Opens state/ or versions/ read-only, and verifies its checksums. Returns kNotFound if it does
+/// not exist, and kIntegrity if it is damaged.
 [[nodiscard]] Result<std::unique_ptr<storage::State>> OpenDerived(
     const storage::DataDirectory& directory, const std::string& name);
 
-/// Integrity if the signing key, versions/ or a table of the ledger is damaged, or if a salvage is due.
+/// Returns kIntegrity for a damaged signing key, versions/ or ledger table, or a pending salvage.
 [[nodiscard]] Status VerifyOtherFiles(const storage::DataDirectory& directory);
 
 }  // namespace cairn::offline

@@ -20,7 +20,7 @@ namespace cairn::offline {
 namespace {
 
 constexpr std::uint64_t kTileEntries = std::uint64_t{1} << chain::kLevelBits;
-constexpr std::size_t kDigitsOfAHead = 20;  // in its name; a longer one is of an interrupted write
+constexpr std::size_t kDigitsOfAHead = 20;  // A longer name is left by an interrupted write.
 constexpr std::size_t kMostBytesOfAHead = std::size_t{64} << 10;
 
 }  // namespace
@@ -132,7 +132,7 @@ std::optional<std::string> HistoryCheck::UnvouchedKeys() const {
   if (lists_.empty()) {
     return std::nullopt;
   }
-  // The keys of a closing block need no head: verifiers accept that block.
+  // The keys in a closing block need no head, because verifiers accept that block explicitly.
   const Slot kept = std::max(closed_ + 1, kept_.empty() ? 0 : kept_.rbegin()->first);
   const auto behind = std::ranges::lower_bound(lists_, kept, {}, &SignerList::last);
   const SignerList& vouched = behind == lists_.begin() ? *behind : *std::prev(behind);
@@ -155,8 +155,8 @@ Status HistoryCheck::CheckHead(std::uint64_t size, const std::string& bytes) con
   const Result<chain::CheckedHead> checked = keys_.Check(bytes);
   const std::optional<Hash>& root = kept_.at(size).root;
   if (!checked.ok() || !root) {
-    return checked
-        .status();  // A node that has forgotten keeps its heads while it learns the chain.
+    // A node that has lost its blocks keeps its heads while it fetches the chain again.
+    return checked.status();
   }
   if (checked->head != chain::Head{origin_, size, *root}) {
     return Status::Integrity("it is not the head of the first " + std::to_string(size) + " blocks");

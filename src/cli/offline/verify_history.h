@@ -1,6 +1,6 @@
 #pragma once
-// Compares the history tree in history/ (storage/history/history_files.h), and the signed
-// heads that are kept beside it, with the chain.
+// Compares the history tree in history/ (storage/history/history_files.h), and the signed heads
+// saved beside it, with the chain.
 
 #include <array>
 #include <cstdint>
@@ -21,43 +21,43 @@ namespace cairn::offline {
 
 class HistoryCheck {
  public:
-  /// Only reads the files. What is missing is no problem: a node makes it from its chain.
+  /// Opens the files read-only. Missing files are fine: a node rebuilds them from its chain.
   explicit HistoryCheck(std::string path);
 
-  /// Takes the blocks up to the base from its file, before any other one. Integrity if the blocks that it
-  /// keeps are not those of its history. Errors of the file are passed on.
+  /// Checks the history up to the base against the base's file; call it before Add. Returns
+  /// kIntegrity if the file's blocks don't match its own history. Passes on read errors.
   [[nodiscard]] Status Begin(const storage::BaseFile& base);
-  /// Call it for each block, from block 0 on. After a gap nothing is compared any more.
+  /// Checks the next block. Call it for each block in order; all blocks after a gap are ignored.
   void Add(const Block& block);
-  /// Call it after the last block. The first entry or head that does not fit the chain: Integrity.
-  /// Other if a file can't be read.
+  /// Returns kIntegrity for the first entry or head that does not match the chain, and kOther if a
+  /// file is unreadable. Call it after the last block.
   [[nodiscard]] Status Finish() const;
-  /// A sentence if a majority of the keys has changed since the last kept head. That is no fault of the
-  /// directory, and another node may have the head.
+  /// Returns a warning if a majority of the keys has changed since the last saved head. The
+  /// directory is still valid, and another node may have a newer head.
   [[nodiscard]] std::optional<std::string> UnvouchedKeys() const;
 
  private:
   struct Level {
     storage::FileDescriptor file;
     std::uint64_t count = 0;
-    std::vector<Hash> tile;  // the present one
+    std::vector<Hash> tile;  // The tile that was read last.
   };
-  /// Nothing if the file has no such entry.
+  /// Returns null if the file has no such entry.
   const Hash* EntryAt(std::size_t level, std::uint64_t index);
-  /// Notes a problem if the file has another entry. Within a tile, call it for each index in order.
+  /// Sets problem_ if the stored entry differs. Within a tile, call it for each index in order.
   void CompareEntry(std::size_t level, std::uint64_t index, const Hash& right);
   void NoteSigners(const Block& block);
   [[nodiscard]] Status CheckHead(std::uint64_t size, const std::string& bytes) const;
 
   struct Kept {
     std::string path;
-    std::optional<Hash> root;  // of the chain at its size, if that goes so far
+    std::optional<Hash> root;  // The chain's root at this size, if the chain is that long.
   };
-  std::map<std::uint64_t, Kept> kept_;  // by size
+  std::map<std::uint64_t, Kept> kept_;  // Keyed by size.
   std::string origin_;
-  std::vector<SignerList> lists_;  // all that the chain has had
+  std::vector<SignerList> lists_;  // All lists of the chain, oldest first.
   chain::KeyHistory keys_;
-  Slot closed_ = 0;  // the last closing block
+  Slot closed_ = 0;  // The slot of the last closing block.
   std::string path_;
   std::array<Level, 64 / chain::kLevelBits> levels_;
   chain::HistoryTree tree_;

@@ -19,7 +19,8 @@ namespace {
 constexpr char kNext[] =
     "Move the directory away and start the node, which rebuilds it from the chain.";
 
-/// Visits the keys at which two tables differ. The second table may have placed records.
+/// Visits the keys at which the tables differ. Records in `right` may hold a value's location
+/// instead of the value (storage/migration/placed_values.h).
 void VisitDifferences(const kv::Table& one, const kv::Table& two,
                       const std::function<void(const std::string& key)>& visit) {
   // Two scans can't run side by side, so the rows of the first table are copied a batch at a time.
@@ -61,13 +62,12 @@ void VisitDifferences(const kv::Table& one, const kv::Table& two,
   } while (!from.empty());
 }
 
-/// The slot in the record of a key's entry.
 std::optional<Slot> SlotOf(const std::optional<std::string>& record) {
   std::string_view value;
   return record ? std::optional(kv::DecodeRecord(*record, &value).slot) : std::nullopt;
 }
 
-/// The number at `offset` in the record; nothing if the record is too short.
+/// Returns the u64 at `offset` in the record, or nullopt if the record is too short.
 std::optional<Slot> NumberAt(const std::optional<std::string>& record, std::size_t offset) {
   if (!record || record->size() < offset + sizeof(Slot)) {
     return std::nullopt;
@@ -144,18 +144,17 @@ std::optional<StateReplay::Difference> StateReplay::Compare(const std::string& p
   }
   const bool stands_right =
       stands_.hash == replayed_.applied_hash() && stands_.revision == replayed_.revision();
-  // Finds the entry that was written at the lowest slot. Entries that the chain never wrote come
-  // last.
+  // Find the entry written at the lowest slot. Entries that the chain never wrote come last.
   std::uint64_t count = 0;
   std::string first;
   Entry entry;
   VisitDifferences(*table_, *stored_, [&](const std::string& key) {
     if (key == "a" && stands_right) {
-      return;  // It may name an older format.
+      return;  // Only its format version may differ.
     }
     Entry found = Describe(key);
     if (base_ > 0 && key.starts_with('e') && found.slot && *found.slot <= base_) {
-      return;  // The node has not swept it yet.
+      return;  // The node has not yet deleted these pruned effects.
     }
     constexpr Slot kNever = ~Slot{0};
     if (count++ == 0 || std::pair(found.slot.value_or(kNever), key) <

@@ -1,6 +1,6 @@
 #pragma once
-// Checks whether a state is the replay of its chain: replays the chain into another table up to the
-// slot that the state has applied, and compares every entry of the two.
+// Checks a stored state against its chain: replays the chain into a second table up to the state's
+// applied slot, and compares all entries.
 
 #include <cstdint>
 #include <optional>
@@ -13,26 +13,26 @@
 
 namespace cairn::offline {
 
-/// Whether an older program wrote the state, in a format that a node does not read but rebuilds.
+/// Returns true if the state has an old release's format, which a node rebuilds instead of reading.
 [[nodiscard]] bool IsOfOlderFormat(const kv::Table& stored);
 
 class StateReplay {
  public:
-  /// Owns neither table. Requires: kv::CheckFormat(*stored) is ok; `table` is empty, or has the state of the
-  /// base, which is not above the stored one.
+  /// Owns neither table. Requires: kv::CheckFormat(*stored) is OK, and `table` is empty or holds
+  /// the state at the base, which is not ahead of `stored`.
   StateReplay(const kv::Table* stored, kv::Table* table, std::uint64_t max_sessions);
 
-  /// The position of the stored state in the chain.
+  /// Returns the position of the stored state in the chain.
   [[nodiscard]] const kv::Position& stands() const { return stands_; }
-  /// Must be called with every block after the base, in order. Other blocks, and those above the stored
-  /// state's position, are ignored.
+  /// Replays a block; call it for every block after the base, in order. Ignores blocks up to the
+  /// base and blocks after position().
   void Apply(const Block& block);
 
   struct Difference {
-    std::optional<Slot> slot;  ///< The lowest at which a different entry was written.
-    Status problem;            ///< Integrity, naming `path`.
+    std::optional<Slot> slot;  ///< The lowest slot that wrote a differing entry.
+    Status problem;            ///< kIntegrity; the message names `path`.
   };
-  /// Nothing if the two are equal, entry by entry. The effects of blocks up to the base do not count.
+  /// Returns nullopt if the tables are equal. Ignores the effects of blocks up to the base.
   [[nodiscard]] std::optional<Difference> Compare(const std::string& path) const;
 
  private:
@@ -47,7 +47,7 @@ class StateReplay {
   kv::Table* table_;
   kv::StateMachine replayed_;
   Slot base_;
-  Slot roster_slot_ = 0;  // slot of the last block that named the nodes' incarnations
+  Slot roster_slot_ = 0;  // The last block that named the nodes' incarnations.
 };
 
 }  // namespace cairn::offline

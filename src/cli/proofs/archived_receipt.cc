@@ -104,7 +104,7 @@ Result<client::HeadMemory::Met> ReceiptFromArchive(client::Client* client,
   Result<client::HeadMemory::Met> met = Status(
       Code::kCompacted, "no file in " + directory + " has the block at slot " +
                             std::to_string(call.slot) + "; name the archive of another node");
-  // Several files may have the slot: of other nodes, or from before a restore.
+  // Several files may have the slot, such as those of other nodes or from before a restore.
   for (const offline::ArchiveFile& file : archive.value()) {
     if (met.ok() || call.slot < file.first || call.slot > file.last) {
       continue;

@@ -1,6 +1,6 @@
 #pragma once
-// `cairn receipt --archive DIR`: the first receipt of a pruned request. The block comes from an archive file,
-// and the cluster proves that its history has that block. So the file needs no trust.
+// `cairn receipt --archive DIR` creates a receipt for a pruned request. The block comes from an
+// archive file, which need not be trusted: the cluster proves that the block is in its history.
 
 #include <string>
 
@@ -8,13 +8,13 @@
 
 namespace cairn::cli {
 
-/// The place of the request that has written this value to the key. NotFound if the block has none; Usage
-/// if it has several, because only the state could tell which of them took effect.
+/// Returns the index of the request that wrote `value` to `key`. Returns kNotFound if the block has
+/// none, and kUsage if it has several, because only the state shows which one took effect.
 [[nodiscard]] Result<std::uint32_t> FindWrite(const Block& block, const std::string& key,
                                               const std::string& value);
 
-/// `call` names slot and index, or the key whose last write is meant. Compacted if no file in `directory`
-/// has the block; Usage if it is no archive.
+/// Returns a receipt for the slot and index in `call`, or for the last write of its key. Returns
+/// kCompacted if no file in `directory` has the block, and kUsage if it is not an archive.
 [[nodiscard]] Result<client::HeadMemory::Met> ReceiptFromArchive(client::Client* client,
                                                                  client::ProofClient* proofs,
                                                                  const std::string& directory,

@@ -23,7 +23,7 @@
 namespace cairn::cli {
 namespace {
 
-constexpr std::size_t kMaxForkBytes = 3 * chain::kMaxProofBytes;  // two proofs in base64
+constexpr std::size_t kMaxForkBytes = 3 * chain::kMaxProofBytes;  // Fits two proofs in base64.
 
 struct HeadWords {
   std::string file;
@@ -36,15 +36,15 @@ struct HeadWords {
 
 struct Answer {
   Status status;
-  std::string text;                        ///< For a person, without a newline at the end.
-  text::Json json = text::Json::object();  ///< Beside ok, error and message.
+  std::string text;                        ///< Plain output, without a final newline.
+  text::Json json = text::Json::object();  ///< Fields besides ok, error and message.
 };
 
 std::string Blocks(const chain::Proven& proven) {
   return text::CountText(proven.head.head.size) + " blocks";
 }
 
-/// Prints the answer of a verb that compares or changes files.
+/// Prints the result as text or JSON, and returns the exit code.
 int Say(const Streams& streams, const HeadWords& words, const std::string& verb,
         const Answer& answer) {
   const Status& status = answer.status;
@@ -156,7 +156,7 @@ Answer CheckEvidence(const HeadWords& words) {
           ForkJson(older.value(), newer.value())};
 }
 
-/// The body of add-checkpoint (C2SP, tlog-witness).
+/// Builds the body of an add-checkpoint request (C2SP tlog-witness).
 Answer BodyForWitness(const HeadWords& words) {
   const Result<chain::Proof> proof = ReadProof(words.file);
   if (!proof.ok()) {
@@ -176,11 +176,11 @@ Answer BodyForWitness(const HeadWords& words) {
     }
   }
   body += "\n" + proof->head;
-  // Say ends the last line of the text.
+  // PrintSavedHeadResult adds the final newline.
   return {Status::Ok(), body.substr(0, body.size() - 1), {{"request", body}}};
 }
 
-/// Whether `cairn verify` would take these bytes, from those who trust the keys in them.
+/// Verifies a proof file against the keys that the file itself names.
 Status CheckFile(const std::string& bytes) {
   const Result<chain::Proof> proof = chain::ParseProof(bytes);
   return proof.ok() ? chain::CheckProof(proof.value(), chain::ClaimedBy(proof.value())).status()

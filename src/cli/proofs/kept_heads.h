@@ -1,6 +1,6 @@
 #pragma once
-// The verbs below `cairn head` that need no cluster: they compare heads that were kept, and exchange
-// them with witnesses.
+// The subcommands of `cairn head` that need no cluster. They compare saved heads, and exchange them
+// with witnesses.
 
 #include <CLI/CLI.hpp>
 
@@ -8,7 +8,7 @@
 
 namespace cairn::cli {
 
-/// `head`: the verb that gets them. The pointers must stay valid until the parsing ends.
+/// Adds the subcommands to `head`. The pointers must stay valid until parsing ends.
 void AddKeptHeads(CLI::App* head, int* exit_code, const Streams& streams);
 
 }  // namespace cairn::cli

@@ -31,7 +31,7 @@ namespace {
 
 constexpr int kExitIncompleteProof = 8;
 
-/// SLOT or SLOT:INDEX.
+/// Parses SLOT or SLOT:INDEX.
 Result<api::ReceiptCall> ParsePlace(const std::string& what) {
   api::ReceiptCall call;
   const char* const end = what.data() + what.size();
@@ -116,7 +116,7 @@ int WriteProof(const Invocation& verb, const std::string& op,
   return code == 0 && met->is_incomplete ? kExitIncompleteProof : code;
 }
 
-/// Usage if WriteProof could not create the file.
+/// Returns kUsage if WriteProof would be unable to create the file.
 Status CheckProofPath(const std::string& file, const char* what) {
   const std::string path = storage::AbsolutePath(file);
   const auto unusable = [&path, what](const std::string& why) {
@@ -146,7 +146,7 @@ Result<client::HeadMemory::Met> WithoutOtherValues(const std::string& key,
   return met;
 }
 
-/// `words.what`: SLOT or SLOT:INDEX; empty: the last write of the key. `words.file`: empty: standard output.
+/// Proves the request at `args.what` (SLOT or SLOT:INDEX), or else a write of `args.key`.
 int RunReceipt(const Invocation& verb, const Words& words, const chain::Trusted& trusted) {
   const Result<api::ReceiptCall> call =
       words.key.empty() ? ParsePlace(words.what) : api::ReceiptCall{.key = words.key};
@@ -183,7 +183,7 @@ int RunReceipt(const Invocation& verb, const Words& words, const chain::Trusted&
   return WriteProof(verb, "receipt", met, words.file);
 }
 
-/// Replaces the file by a proof of the same under a newer head.
+/// Replaces the file with a receipt for the same request under a newer head.
 int RefreshReceipt(const Invocation& verb, const Words& words, const chain::Trusted& trusted) {
   const std::string& file = words.file;
   const Result<chain::Proof> proof = ReadProof(file);
@@ -227,15 +227,15 @@ int RefreshReceipt(const Invocation& verb, const Words& words, const chain::Trus
   return WriteProof(verb, "receipt", renewed, file, /*replaces=*/true);
 }
 
-/// Prints, or writes into the file, a signed head that covers at least the slot. `older`: it shows
-/// the root at this size; nothing: at that of the remembered head, and it is remembered instead.
+/// Outputs a signed head that covers `slot` and proves the root at size `older`. Without `older`,
+/// the head continues the user's saved head and replaces it.
 int RunHead(const Invocation& verb, Slot slot, const std::optional<std::uint64_t>& older,
             const std::string& file, const chain::Trusted& trusted) {
   client::ProofClient proofs(verb.client, trusted);
   return WriteProof(verb, "head", older ? proofs.HeadSince(slot, *older) : proofs.Head(slot), file);
 }
 
-/// Has a cluster that has lost its proofs give them again, and prints what verifiers must accept.
+/// Re-enables proofs after most signing keys were lost, and prints what verifiers must accept.
 int RecoverKeys(const Invocation& verb) {
   const client::OperationResult result = verb.client->Prove(api::HeadCall{.recover = true});
   const Result<chain::Proof> proof =
@@ -243,7 +243,7 @@ int RecoverKeys(const Invocation& verb) {
   if (!proof.ok()) {
     return Reject(verb, "key", proof.status());
   }
-  // Nothing is remembered: to accept a recovery is left to each user.
+  // The head is not saved, because each user must accept a recovery explicitly.
   const chain::Trusted claimed = chain::ClaimedBy(proof.value());
   if (const Result<chain::Proven> proven = chain::CheckProof(proof.value(), claimed);
       !proven.ok()) {
@@ -447,7 +447,7 @@ Status CheckGetWithProof(const Words& words) {
   if (!words.end.empty() && (words.end <= words.key || words.end.size() > kMaxKeyBytes)) {
     return Status::Usage("--to takes a key that comes after KEY");
   }
-  // A part from an earlier run would pass for a part of this proof.
+  // A part left by an earlier run would be mistaken for a part of this proof.
   CAIRN_RETURN_IF_ERROR(CheckUnused(words.file + ".part2"));
   return words.file == "-" ? Status::Usage("--proof takes the name of a file, not standard output")
                            : CheckProofPath(words.file, "proof");

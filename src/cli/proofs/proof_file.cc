@@ -31,7 +31,8 @@ Result<config::Cluster> FindCluster(const std::string& config) {
   return path.ok() ? config::LoadCluster(path.value()) : path.status();
 }
 
-/// Anybody with a backup can restore it and sign such a file, so its recoveries must be accepted too.
+/// Verifies the file of --after. Anybody with a backup can restore it and sign such a file, so the
+/// file's recoveries must be accepted too.
 Result<chain::Proven> OpenKept(const std::string& path, chain::Trusted trusted, bool is_offline) {
   const Result<chain::Proof> last = ReadLastPart(path);
   Status status = last.status();

@@ -1,5 +1,5 @@
 #pragma once
-// Proof files on the command line: what the user trusts, and how a file is read and checked.
+// Reads, verifies and saves proof files, and parses the options that state what the user trusts.
 
 #include <CLI/CLI.hpp>
 #include <cstdint>
@@ -13,50 +13,50 @@
 
 namespace cairn::cli {
 
-/// The options that say what a proof is checked against.
+/// The command-line options that determine what a proof is verified against.
 struct TrustWords {
   std::string cluster_key;
-  std::vector<std::string> recoveries;  ///< SLOT:HASH
-  std::string after = {};               ///< The file that the auditor has kept.
+  std::vector<std::string> recoveries;  ///< Each as SLOT:HASH.
+  std::string after = {};               ///< The proof file from which an audit continues.
   std::vector<std::uint64_t> unlinked = {};
 };
-/// A key from "$(cat FILE)" without the mark and the CR that the file may have.
+/// Strips the byte order mark and whitespace that an argument such as "$(cat FILE)" may contain.
 [[nodiscard]] std::string BareWord(const std::string& word);
 void AddTrust(CLI::App* verb, TrustWords* words);
-/// Usage, with the form to write, if a word is wrong. There may be no key. Unless `is_offline`, the file
-/// of --after may also have the recoveries of the remembered head.
+/// Parses the options; the cluster key may be empty. Returns kUsage if one is malformed. Unless
+/// `is_offline`, the file of --after may also rely on the recoveries in the user's saved head.
 [[nodiscard]] Result<chain::Trusted> GivenTrust(const TrustWords& words, bool is_offline = false);
-/// The same with the key in the cluster file if none is given. Usage if there is none either.
+/// Like an offline ParseTrust, but falls back to the cluster file's key, and then to kUsage.
 [[nodiscard]] Result<chain::Trusted> TrustedOf(const TrustWords& words);
-/// Returns the given key, else that of the cluster file, else the key and the recoveries that this client
-/// remembers for that file. There may be no key. `config` is the value of --config.
+/// Returns the given key, else the cluster file's, else the key and recoveries that this client has
+/// saved for that cluster. The key may be empty. `config` is the value of --config.
 [[nodiscard]] Result<chain::Trusted> TrustForBackup(const TrustWords& words,
                                                     const std::string& config);
 
 struct ProofFile {
   chain::Proof proof;
   chain::Proven proven;
-  std::string memory = {};  ///< How it agrees with the head that this user remembers; may be empty.
-  std::string author = {};  ///< The name that the request's author was shown to have; may be empty.
+  std::string memory = {};  ///< How it relates to the user's saved head; may be empty.
+  std::string author = {};  ///< The verified name of the request's author; may be empty.
 };
-/// A proof, evidence or signatures, as they were before mail or an editor touched them
-/// (text::BareText). Usage if the file can't be read; Integrity if it is no text.
+/// Reads a proof, evidence or signatures, and undoes changes by mail or editors (text::BareText).
+/// Returns kUsage if the file is unreadable, and kIntegrity if it is too large or not text.
 [[nodiscard]] Result<std::string> ReadSignedText(const std::string& path, std::size_t most);
-/// Usage if the file can't be read; Integrity if it is no proof.
+/// Returns kUsage if the file is unreadable, and kIntegrity if it is not a proof.
 [[nodiscard]] Result<chain::Proof> ReadProof(const std::string& path);
-/// The same, and checks it.
+/// Like ReadProof, but also verifies the proof.
 [[nodiscard]] Result<ProofFile> OpenProof(const std::string& path, const chain::Trusted& trusted);
 
-/// Passes each proof in the file to `take`, and holds only one in memory. An error is the last call.
+/// Passes the file's proofs to `callback`, holding one at a time. Stops after passing an error.
 void ReadParts(const std::string& path, const std::function<void(Result<chain::Proof>)>& take);
 [[nodiscard]] Result<chain::Proof> ReadLastPart(const std::string& path);
 
-/// Returns kUsage if the path exists and is not an empty file. No proof replaces a file, because that
-/// could be a backup, the start of an audit, or the only proof of pruned changes.
+/// Returns kUsage if the path exists and is not an empty file. A proof never overwrites a file,
+/// which could be a backup, the start of an audit, or the only proof of pruned changes.
 [[nodiscard]] Status CheckUnused(const std::string& file);
 [[nodiscard]] Status SaveNewProof(const std::string& file, const std::string& bytes);
 
-/// "40 blocks, signed by nodes 1, 4 and 5 of 5 members, 2026-11-23 02:04:56.000000 UTC"
+/// Example: "40 blocks, signed by nodes 1, 4 and 5 of 5 members, 2026-11-23 02:04:56.000000 UTC"
 [[nodiscard]] std::string HeadText(const chain::Proven& proven);
 
 }  // namespace cairn::cli

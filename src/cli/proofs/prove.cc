@@ -40,10 +40,10 @@
 namespace cairn::cli {
 namespace {
 
-/// `--max-age` tolerates a head that is dated this far ahead, or by the maximum age if that is more.
+/// `--max-age` tolerates a head dated this far ahead, or the maximum age ahead if that is more.
 constexpr std::uint64_t kClockSkewSeconds = 300;
 
-/// Returns the digest of the value that the proof shows for the wanted key, or nothing for a delete.
+/// Returns the digest of the value that the proof shows for the key, or nullopt for a delete.
 Result<std::optional<Hash>> FindWrite(const ProveWords& words, const chain::Proven& proven) {
   if (const std::optional<chain::Statement>& statement = proven.statement) {
     const std::string& own =
@@ -88,7 +88,7 @@ Status CheckRequest(const ProveWords& words, const chain::Proven& proven) {
                                  " differs from the content of " + words.value_file);
 }
 
-/// `who`: the public key of a client, or the name of one whose table has no key.
+/// `expected` is a client's public key, or the name of a client that has no key.
 Status CheckAuthor(const std::string& who, const chain::Proven& proven) {
   if (!proven.request) {
     return Status::Usage("--author applies only to a receipt");
@@ -146,8 +146,8 @@ Status CheckFileDemands(const ProveWords& words, const ProofFile& file) {
   return words.author ? CheckAuthor(*words.author, file.proven) : Status::Ok();
 }
 
-/// Whether the remembered head of the cluster, if there is one, allows this proof. Empty: there is
-/// nothing to say. Integrity: the two exclude each other.
+/// Describes how the proof relates to the user's saved head, or returns "" if there is nothing to
+/// report. Returns kIntegrity if the two histories fork.
 Result<std::string> CompareWithMemory(const ProofFile& file, const chain::Trusted& trusted) {
   const client::HeadMemory memory(client::StateDirectory("heads"));
   if (std::string words = memory.RestoreBetween(file.proof, file.proven, trusted);
@@ -259,7 +259,7 @@ std::string NameOfGroup(const chain::ProofGroup& group, const std::vector<NamedP
   return (seen.size() > 1 ? "the audit of " : "") + names.substr(2);
 }
 
-/// Checks the demands, prints one verdict for each group of files, and returns the first error code.
+/// Checks the demands, prints a verdict for each group of files, and returns the first error code.
 Code PrintVerdicts(const Streams& streams, const ProveWords& words,
                    const std::vector<NamedProof>& files) {
   std::vector<const chain::Proven*> valid;
@@ -311,7 +311,7 @@ struct ProofChecker {
   chain::Trusted trusted;
   std::optional<chain::Audit> audit = {};
   std::optional<chain::Proven> remembered = {};
-  std::optional<chain::Proven> known = {};  // of --head
+  std::optional<chain::Proven> known = {};  // From --head.
 
   Result<ProofFile> Check(chain::Proof proof) {
     Result<chain::Proven> proven = audit ? audit->Check(proof) : chain::CheckProof(proof, trusted);
@@ -319,7 +319,7 @@ struct ProofChecker {
     ProofFile file{std::move(proof), std::move(proven).value()};
     Status status =
         remembered ? CheckAgainstKnownHead(*remembered, file.proof, &file.proven) : Status::Ok();
-    // The line `history` reports on the remembered head, and in an audit the kept file decides on the keys.
+    // The `history` line covers the saved head. In an audit, --after determines the trusted keys.
     file.proven.is_older = file.proven.is_untied = false;
     file.proven.is_unconfirmed = file.proven.is_unconfirmed && !audit;
     status =
@@ -331,7 +331,7 @@ struct ProofChecker {
     }
     file.memory = std::move(memory).value();
     file.author = words->author.value_or("");
-    // All files stay in memory until their parts are joined, and these two can take megabytes each.
+    // All files stay in memory until their parts are joined, and these fields can take megabytes.
     file.proof.legs = std::vector<chain::ProofLeg>();
     file.proven.lists = std::vector<chain::ProvenList>();
     return file;
@@ -361,7 +361,7 @@ struct ProofChecker {
   }
 };
 
-/// Splits a word into a revision and the text after the separator.
+/// Splits an argument into a revision and the text after the separator.
 std::optional<std::pair<Revision, std::string>> SplitRevision(const std::string& word,
                                                               char separator) {
   Revision revision = 0;
@@ -393,7 +393,7 @@ Status ParseExceptions(ProveWords* words) {
   return Status::Ok();
 }
 
-/// Checks the file against the keys in it, so these are what is left for the user to compare.
+/// Verifies the file against the keys that it names, and prints them for the user to compare.
 int Show(ProveWords words, const Streams& streams) {
   words.is_unverified = true;
   const std::string& path = words.files.front();
@@ -499,7 +499,7 @@ int VerifyProofs(ProveWords words, const Streams& streams) {
     }
     checker.known = std::move(head).value();
   }
-  // CompareWithMemory reports a remembered head that can't be read.
+  // CompareWithSavedHead reports a saved head that is unreadable.
   const auto remembered =
       client::HeadMemory(client::StateDirectory("heads")).Recall(trusted->cluster_key);
   if (remembered.ok() && remembered.value()) {

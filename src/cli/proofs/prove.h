@@ -1,5 +1,5 @@
 #pragma once
-// Verifies and shows proof files (core/chain/proof.h) without a cluster, for `cairn verify` and `cairn prove`.
+// Verifies and shows proof files (core/chain/proof.h) offline, for `cairn verify` and `prove`.
 
 #include <CLI/CLI.hpp>
 #include <cstdint>
@@ -19,7 +19,7 @@ struct ProveWords {
   TrustWords trust;
   bool json = false;
   std::string head_file;
-  // The demands.
+  // What the proofs must show.
   chain::Demands demands;
   std::optional<std::string> key;
   std::string value_file;
@@ -38,7 +38,7 @@ std::vector<CLI::Option*> AddProofOptions(CLI::App* verb, ProveWords* words);
 /// Prints a verdict for each proof, and returns the exit code.
 [[nodiscard]] int VerifyProofs(ProveWords words, const Streams& streams);
 
-/// The pointer must stay valid until the parsing ends.
+/// Adds `cairn prove`. `exit_code` must stay valid until parsing ends.
 void AddProve(CLI::App* app, int* exit_code, const Streams& streams);
 
 }  // namespace cairn::cli

@@ -1,5 +1,5 @@
 #pragma once
-// Statements (core/chain/statement.h) as `cairn prove` prints them.
+// Formats proofs and their statements (core/chain/statement.h) for `cairn verify` and `prove`.
 
 #include <string>
 
@@ -10,7 +10,7 @@ namespace cairn::cli {
 
 /// Returns labelled lines. Requires: the proof has a statement.
 [[nodiscard]] std::string StatementText(const ProofFile& file);
-/// Returns the value of the field `outcome`, `entries` or `changes`. Requires: the proof has a statement.
+/// Returns the JSON field `outcome`, `entries` or `changes`. Requires: the proof has a statement.
 [[nodiscard]] text::Json StatementJson(const ProofFile& file);
 /// Returns the name of the request's author. Requires: the file is a receipt.
 [[nodiscard]] std::string AuthorOf(const ProofFile& file);

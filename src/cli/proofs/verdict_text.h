@@ -1,5 +1,5 @@
 #pragma once
-// The first lines of a verdict, which name every limit of a proof that holds.
+// Formats the first lines of the verdict on a valid proof, which list all of its caveats.
 
 #include <string>
 
@@ -8,14 +8,14 @@
 
 namespace cairn::cli {
 
-/// Returns the words after the name of the file.
+/// Returns the text that follows the file name, such as "holds for a part of its range".
 [[nodiscard]] std::string VerdictText(const chain::Demands& demands,
                                       const chain::ProofGroup& group);
 /// Returns the slot at which the proof's keys were replaced, or 0.
 [[nodiscard]] Slot RetiredAt(const chain::Proven& proven);
-/// Returns the line that names the keys whose majority could have lied, or nothing without `--after`.
+/// Returns the line that names the keys whose majority could have lied, or "" without `--after`.
 [[nodiscard]] std::string ContinuationText(const chain::Proven& proven);
-/// Returns null without `--after`.
+/// Returns the same facts as JSON, or null without `--after`.
 [[nodiscard]] text::Json ContinuationJson(const chain::Proven& proven);
 
 }  // namespace cairn::cli
