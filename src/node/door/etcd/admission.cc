@@ -36,7 +36,7 @@ Refusal Admit(const Bridge& bridge, const net::http::Request& request, bool is_o
     }
   }
   if (request.Header("origin")) {
-    // Only browsers send it, also after DNS rebinding, and a page of a stranger must not write.
+    // Only browsers send this header, even after DNS rebinding. A foreign web page must not write.
     return {GrpcCode::kPermissionDenied, "pages in a browser are not served here"};
   }
   context->connection = request.connection;

@@ -1,5 +1,5 @@
 #pragma once
-// Who may call at the etcd port. Both transports ask here.
+// Decides who may call the etcd port, for both gRPC and the JSON gateway.
 
 #include "net/http/message.h"
 #include "node/door/bridge.h"
@@ -8,8 +8,9 @@
 
 namespace cairn::door::etcd {
 
-/// Fills the context from the headers of a request, or refuses the request. `is_open`: any local user may send
-/// it, without a token or certificate. If a request has both, the token counts.
+/// Authenticates a request and fills `context` from its headers, or returns why it is rejected. If
+/// `is_public`, anybody may send the request, even without credentials. A token takes precedence
+/// over a certificate.
 Refusal Admit(const Bridge& bridge, const net::http::Request& request, bool is_open,
               Channel::Context* context);
 

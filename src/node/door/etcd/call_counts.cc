@@ -7,7 +7,7 @@
 namespace cairn::door::etcd {
 namespace {
 
-/// By number, as Go's gRPC spells them.
+/// Indexed by status code, and spelled as in Go's gRPC.
 constexpr std::array<std::string_view, MethodCounts::kCodes> kGrpcCodeNames = {
     "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
     "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
@@ -78,7 +78,7 @@ std::string CallCounts::Text() const {
                method->took, labels);
     }
     labels.insert(labels.begin(), text::Label{"grpc_code", ""});
-    // Prometheus sees no increase in the first sample of a series, so a method in use has all its codes.
+    // Prometheus ignores the increase in a series' first sample, so a used method lists all codes.
     for (std::size_t code = 0; code < (method->started > 0 ? kGrpcCodeNames.size() : 1); ++code) {
       labels.front().value = kGrpcCodeNames.at(code);
       handled.Add("grpc_server_handled_total", "Calls that have ended.", text::kCounter,

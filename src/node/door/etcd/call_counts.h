@@ -1,6 +1,6 @@
 #pragma once
-// Counts the calls at the etcd port, and renders them as the series that etcd has for gRPC. Only methods that
-// were added have series, so no client can add one. Everything here belongs to the thread of the port.
+// Counts the calls at the etcd port and exports them as etcd's gRPC metrics. Only registered
+// methods have series, so clients can't add any. Use these classes only on the port's thread.
 
 #include <array>
 #include <cstddef>
@@ -16,7 +16,6 @@
 
 namespace cairn::door::etcd {
 
-/// The figures of one method.
 struct MethodCounts {
   static constexpr std::size_t kCodes = 17;
 
@@ -24,7 +23,7 @@ struct MethodCounts {
   std::string service;
   std::string type;
   std::uint64_t started = 0;
-  std::array<std::uint64_t, kCodes> handled = {};  ///< By the status code of gRPC.
+  std::array<std::uint64_t, kCodes> handled = {};  ///< Indexed by gRPC status code.
   text::Distribution took{{500, 1'000, 2'500, 5'000, 10'000, 25'000, 50'000, 100'000, 250'000,
                            500'000, 1'000'000, 2'500'000, 5'000'000, 10'000'000},
                           kSecond};
@@ -32,10 +31,10 @@ struct MethodCounts {
   std::uint64_t sent = 0;
 };
 
-/// One call, from its beginning to its end. If it is destroyed before End, the call counts as cancelled.
+/// Records the metrics of one call. A call that is destroyed before End counts as cancelled.
 class CountedCall {
  public:
-  /// Null: nothing is counted.
+  /// Records nothing if `method` is null.
   explicit CountedCall(std::shared_ptr<MethodCounts> method = nullptr);
   ~CountedCall();
   CountedCall(const CountedCall&) = delete;
@@ -43,7 +42,7 @@ class CountedCall {
 
   void Received(std::size_t bytes) const;
   void Sent(std::size_t bytes) const;
-  /// `code`: a status code of gRPC. Nothing is counted afterwards.
+  /// Records the call's gRPC status code and latency. Later calls have no effect.
   void End(int code);
 
  private:
@@ -53,12 +52,12 @@ class CountedCall {
 
 class CallCounts {
  public:
-  /// `rpc`: "Service/Method" of etcd's own package, or "/package.Service/Method". `type`: "unary",
-  /// "server_stream" or "bidi_stream".
+  /// Registers a method. `rpc` is "Service/Method" in etcdserverpb, or "/package.Service/Method".
+  /// `type` is "unary", "server_stream" or "bidi_stream".
   void Add(std::string_view rpc, std::string_view type);
-  /// Null if it was not added.
+  /// Returns null if the method is not registered.
   [[nodiscard]] std::shared_ptr<MethodCounts> Of(std::string_view rpc) const;
-  /// In Prometheus' text format.
+  /// Returns all series in Prometheus' text format.
   [[nodiscard]] std::string Text() const;
 
  private:

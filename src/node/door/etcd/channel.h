@@ -1,6 +1,6 @@
 #pragma once
-// One call of etcd's API, whichever transport carries it: gRPC (remote_api.h) or HTTP with JSON
-// (gateway.h). Everything here runs on the thread of the port, and nothing waits.
+// Channel hides whether a call of etcd's API arrived over gRPC (grpc_server.h) or over HTTP with
+// JSON (gateway.h). All functions run on the port's thread, and none blocks.
 
 #include <google/protobuf/message.h>
 
@@ -17,24 +17,24 @@ namespace cairn::door::etcd {
 
 using Message = google::protobuf::Message;
 
-/// A request as the client has sent it; Channel::Parse reads it.
+/// An unparsed request; see Channel::Parse.
 using Incoming = net::grpc::Message;
-/// Serves one call, also one of the gateway.
+/// Handles the requests of one call, over either transport.
 using Receiver = net::grpc::Receiver;
 
-/// The way back to a client. After the call has ended, its functions have no effect.
+/// Sends the responses of one call. After the call has ended, the functions have no effect.
 class Channel {
  public:
   struct Context {
-    std::shared_ptr<const api::Caller> caller = {};  ///< Null: the cluster has no keys.
+    std::shared_ptr<const api::Caller> caller = {};  ///< Null if the client is anonymous.
     bool needs_leader = false;                       ///< The client has set `hasleader`.
-    bool has_deadline = false;         ///< The client has set `grpc-timeout`, which ends the call.
-    bool is_gateway = false;           ///< The transport is HTTP with JSON.
-    const void* connection = nullptr;  ///< As in net::http::Request.
-    std::size_t body_bytes = 0;        ///< That the gateway holds during the call.
-    std::shared_ptr<void> share = nullptr;  ///< From OpenStreams, if the call is a stream.
+    bool has_deadline = false;                       ///< The client has set `grpc-timeout`.
+    bool is_gateway = false;                         ///< The transport is HTTP with JSON.
+    const void* connection = nullptr;                ///< As in net::http::Request.
+    std::size_t body_bytes = 0;             ///< Size of the request body that the gateway holds.
+    std::shared_ptr<void> share = nullptr;  ///< From StreamLimiter; only for streams.
   };
-  /// Runs in a later turn, once the client can take more. It never runs if the call ends first.
+  /// Runs in a later turn, once the client can accept more data; never if the call ends first.
   using Room = std::function<void()>;
 
   explicit Channel(Context context) : context_(std::move(context)) {}
@@ -44,25 +44,26 @@ class Channel {
 
   [[nodiscard]] const Context& context() const { return context_; }
 
-  /// Parses a request, within the bounds on its fields.
+  /// Parses a request. Returns kInvalidArgument if it is malformed or has too many fields.
   virtual Refusal Parse(const Incoming& request, Message* message) const = 0;
 
   /// Sends a whole message.
   virtual void Send(const Message& message) = 0;
 
-  // A message in pieces: Open, any number of Add, Close. No other message may come in between.
-  /// Begins a message whose Protobuf encoding has `bytes` bytes: the sum of ByteSizeLong of its pieces.
-  /// With a field, begins a message within the open one. The gateway does not need `bytes`.
+  // To send a message in chunks, call BeginMessage, AddChunk any number of times, and EndMessage.
+  // No other message may be sent in between.
+  /// Begins the outermost message if `field` is null, and otherwise a nested one. `bytes` is its
+  /// size in Protobuf encoding, the sum of ByteSizeLong over its chunks. The gateway ignores it.
   virtual void Open(std::size_t bytes, const google::protobuf::FieldDescriptor* field) = 0;
-  /// Adds the fields of a piece, which has the type of the open message. The elements of a repeated
-  /// field follow each other without another field between them.
+  /// Appends the fields of `chunk`, which must have the type of the open message. The elements of a
+  /// repeated field must be added consecutively.
   virtual void Add(const Message& piece) = 0;
   virtual void Close() = 0;
 
-  /// Flow control: a sender waits for this before it fetches or builds about `bytes` more
-  /// (net::http::Exchange::WhenRoom). It replaces an earlier function.
+  /// Runs `callback` when about `bytes` more can be sent (net::http::Exchange::WhenRoom), replacing
+  /// any pending callback. Senders wait for this before they fetch or build more data.
   virtual void AwaitRoom(std::size_t bytes, Room then) = 0;
-  /// Ends the call with a status. A message that is still open is cut off, so that the client fails.
+  /// Ends the call. An unfinished message is cut off, so that the client sees an error.
   virtual void End(const Refusal& status) = 0;
 
  private:

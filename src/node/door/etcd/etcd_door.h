@@ -1,7 +1,7 @@
 #pragma once
-// The door for clients of etcd (docs/use/etcd.md): they find the keys, revisions and leases that
-// cairn's own clients have. If the cluster has keys, a client of etcd logs in with the name of a [[client]] table, and
-// with its token as password, or shows a certificate with that name.
+// EtcdPort serves etcd's API (docs/use/etcd.md) on the same keys, revisions and leases that cairn's
+// own clients see. If the cluster has keys, a client logs in with the name of a [[client]] table
+// and its token as the password, or presents a certificate with that name.
 
 #include <cstddef>
 #include <cstdint>

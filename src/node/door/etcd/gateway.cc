@@ -22,7 +22,7 @@ using net::http::ExchangePtr;
 
 constexpr char kPlainText[] = "text/plain; charset=utf-8";
 
-/// The part of the path that names the procedure; empty: the path is none of the API.
+/// Returns the path without its version prefix, or an empty string if it is not an API path.
 std::string ProcedureOf(const std::string& path) {
   for (const std::string_view version : {"/v3/", "/v3beta/", "/v3alpha/"}) {
     if (path.starts_with(version)) {
@@ -32,7 +32,7 @@ std::string ProcedureOf(const std::string& path) {
   return {};
 }
 
-/// For what etcd has and cairn has not.
+/// Returns kUnimplemented for a path within one of etcd's services, and otherwise 404.
 net::http::Reply MissingReply(const std::string& procedure) {
   constexpr std::array<std::string_view, 7> kServices = {
       "kv/", "lease/", "cluster/", "maintenance/", "auth/", "lock/", "election/"};
@@ -60,8 +60,8 @@ std::string PortMetrics(const Port& port) {
   return all.Take();
 }
 
-/// A browser sends no Origin with a GET, so a page could read proofs after DNS rebinding. That needs a
-/// public domain name as the host, and a port that asks for no credentials.
+/// Browsers send no Origin with a GET, so a web page could read proofs after DNS rebinding. That
+/// attack needs a domain name as the host and a port without credentials, so this case is rejected.
 void ServeProofs(Port* port, const ExchangePtr& exchange, const CallerPtr& caller) {
   const std::string& host = exchange->request().host;
   const bool is_domain = host.find('.') != std::string::npos && !host.starts_with('[') &&
@@ -84,7 +84,7 @@ Refusal CheckWatch(std::string_view body) {
                       "over HTTP, cairn serves one watch a connection: send one create_request");
 }
 
-/// `method` null: a watch.
+/// `method` is null for a watch.
 void CallByJson(Port* port, const ExchangePtr& exchange, const Method* method,
                 Channel::Context context) {
   const bool is_stream = method == nullptr || method->kind == Method::Kind::kStream;

@@ -1,6 +1,6 @@
 #pragma once
-// The paths of etcd's own gateway, over either version of HTTP: the API with JSON, and /version, /metrics and
-// the probes.
+// Serves the paths of etcd's HTTP gateway over HTTP/1.x and HTTP/2: the JSON API, /version,
+// /metrics and the health probes. It also serves cairn's /receipt, /proof and /head.
 
 #include "net/http/exchange.h"
 #include "node/door/etcd/port.h"

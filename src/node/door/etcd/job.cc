@@ -7,11 +7,11 @@
 namespace cairn::door::etcd {
 namespace {
 
-// All sizes are those of entries in memory (ops::BytesOf).
-// A response that has this much and still grows is large. It is encoded in one turn, and JSON is slow.
+// Buffered entries count with their size in memory (ops::BytesOf). A response that grows beyond
+// this limit takes two passes. A buffered response is encoded in one turn, and JSON is slow.
 constexpr std::size_t kMostKept = std::size_t{4} << 20;
 constexpr std::size_t kMostKeptForJson = std::size_t{256} << 10;
-// While the responses of a port hold this much, only those that need no room are kept.
+// Once a port buffers this much, only responses that need no reservation are still buffered.
 constexpr std::size_t kMostKeptInAll = std::size_t{32} << 20;
 constexpr std::size_t kNeedsNoRoom = std::size_t{16} << 10;
 
@@ -50,7 +50,7 @@ void Job::Head(Revision revision, etcdserverpb::ResponseHeader* header) {
 }
 
 Refusal Job::HeadNow(etcdserverpb::ResponseHeader* header) {
-  // The port has the facts of a node once that has answered anything.
+  // The node's facts are available only after the node has answered some call.
   return Ask<api::Welcome>(api::Hello{}, [this, header](const api::Welcome& /*welcome*/) {
     Head(port_->bridge().facts().revision, header);
     return Refusal();
@@ -78,7 +78,7 @@ void Job::Drive() {
 
 void Job::DriveWithRoom() {
   if (!unsent_.empty()) {
-    // The output counts as memory of the bridge meanwhile.
+    // While it waits, the output counts toward the bridge's memory limit.
     channel_->AwaitRoom(unsent_.front()->ByteSizeLong(), [this] {
       for (const auto& message : std::exchange(unsent_, {})) {
         channel_->Send(*message);
@@ -97,7 +97,7 @@ void Job::DriveWithRoom() {
 }
 
 void Job::Hold(std::size_t bytes) {
-  held_ = has_sent_ ? 0 : bytes;  // Send has reserved capacity for the output after its own.
+  held_ = has_sent_ ? 0 : bytes;  // Send has already reserved capacity for this output.
 }
 
 void Job::Send(const Message& message, std::size_t next_bytes) {
@@ -186,8 +186,8 @@ void Job::TakeOutput() {
 }
 
 void Job::TakeEnd() {
-  // An op refuses its own arguments only for their size, because the procedures have checked the rest.
-  // The refusal of a cluster whose version is too low keeps its words, which name the remedy.
+  // The handlers have validated all else, so kUsage from an op means that the request is too large.
+  // The exception is a cluster version that is too low: keep that message, which names the remedy.
   const Status& status = source_->status();
   const bool is_too_large =
       status.code() == Code::kUsage && status.reason() != Reason::kNeedsVersion;
@@ -203,7 +203,7 @@ void Job::TakeEnd() {
   } else if (kept_ > kNeedsNoRoom) {
     task_.Stop();
     op_.reset();
-    Leave();  // The response is whole, and counts among the kept bytes.
+    Leave();  // The response is complete, and counts as buffered bytes.
     channel_->AwaitRoom(kept_, [this] { Finish(); });
   } else {
     Finish();
@@ -219,7 +219,7 @@ void Job::Rerun() {
 }
 
 void Job::ContinueWithRoom() {
-  task_.Stop();  // A client that does not read must hold no memory of the bridge.
+  task_.Stop();  // A client that does not read must not hold the bridge's memory.
   channel_->AwaitRoom(largest_, [this] { Continue(); });
 }
 

@@ -11,7 +11,7 @@ namespace cairn::door::etcd {
 namespace {
 
 constexpr Micros kLongestDeadline = kSecond * 3600 * 24 * 365;
-// A request of two bytes takes many more in a receiver's queue.
+// Bounds the receiver's queue, in which even a two-byte request takes much more memory.
 constexpr std::size_t kRequestsOfABatch = 64;
 
 std::string StreamError(const Refusal& refusal) {
@@ -104,7 +104,7 @@ void JsonChannel::Close() {
   pieces_.Close();
   if (is_stream_ && !pieces_.is_open()) {
     text_ += "}\n";
-    Flush();  // Some clients take each chunk for one document.
+    Flush();  // Some clients expect one document in each HTTP chunk.
   }
 }
 
@@ -112,7 +112,7 @@ void JsonChannel::AwaitRoom(std::size_t bytes, Room then) {
   if (pieces_.is_open()) {
     Flush();
   }
-  exchange_->WhenRoom(bytes + bytes / 3, std::move(then));  // Bytes travel as base64.
+  exchange_->WhenRoom(bytes + bytes / 3, std::move(then));  // Allows for base64.
 }
 
 void JsonChannel::End(const Refusal& status) {

@@ -1,5 +1,5 @@
 #pragma once
-// A call of etcd's API over HTTP with JSON, in the forms of etcd's own gateway.
+// JsonChannel carries one call of etcd's API over HTTP with JSON, in the format of etcd's gateway.
 
 #include <memory>
 #include <string>
@@ -13,19 +13,19 @@
 
 namespace cairn::door::etcd {
 
-/// How clients of etcd are refused over HTTP.
+/// Returns the HTTP reply with which etcd's gateway reports this error.
 [[nodiscard]] net::http::Reply ErrorReply(const Refusal& refusal);
 
 class JsonChannel final : public Channel, public std::enable_shared_from_this<JsonChannel> {
  public:
-  /// `is_stream`: each message is a line `{"result":…}`, and an error is the last line.
+  /// If `is_stream`, each message is a line `{"result":…}`, and an error is the last line.
   JsonChannel(Context context, net::http::Loop* loop, net::http::ExchangePtr exchange,
               bool is_stream, std::shared_ptr<MethodCounts> counts = nullptr);
 
-  /// Hands the requests to the receiver, and keeps it until the call is over. `requests` are JSON documents
-  /// that follow each other, and must live as long as the exchange.
+  /// Passes the requests to `receiver`, and keeps it alive until the call ends. `requests` holds
+  /// concatenated JSON documents, and must live as long as the exchange.
   void Serve(const std::shared_ptr<Receiver>& receiver, std::string_view requests);
-  /// Sends what is written so far, and before that the head of a reply of unknown length.
+  /// Sends the buffered output. The first call also sends the HTTP headers, with `status`.
   void Flush(int status = 200);
 
   Refusal Parse(const Incoming& request, Message* message) const override;
@@ -37,19 +37,19 @@ class JsonChannel final : public Channel, public std::enable_shared_from_this<Js
   void End(const Refusal& status) override;
 
  private:
-  /// Hands a batch of requests to the receiver. The next batch follows when it has released them all.
+  /// Passes a batch of requests to the receiver. The next follows once it has released them all.
   void Deliver();
 
   net::http::Loop* const loop_;
   const net::http::ExchangePtr exchange_;
   const bool is_stream_;
   CountedCall counted_;
-  std::shared_ptr<Receiver> receiver_;  // null: the call is over
-  std::string_view requests_;           // that the receiver does not have yet
+  std::shared_ptr<Receiver> receiver_;  // Null after the call has ended.
+  std::string_view requests_;           // Not yet passed to the receiver.
   net::http::Loop::Timer deadline_;
-  std::string text_;  // that is not sent yet
+  std::string text_;
   JsonPieces pieces_{&text_};
-  bool has_begun_ = false;  // the reply
+  bool has_begun_ = false;
 };
 
 }  // namespace cairn::door::etcd

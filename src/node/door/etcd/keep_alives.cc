@@ -14,9 +14,9 @@
 namespace cairn::door::etcd {
 namespace {
 
-constexpr std::size_t kMostOpenKeepAlives = 1024;  // of one stream
-// A keep-alive that is lost between two nodes would hold up its stream until the leases have expired. So it
-// is sent again, with a timeout that doubles. The sum of the timeouts is that of any other call.
+constexpr std::size_t kMostOpenKeepAlives = 1024;
+// A keep-alive that is lost between two nodes would block its stream until the leases expire, so it
+// is retried with a doubling timeout. The timeouts add up to the timeout of any other call.
 constexpr Micros kFirstKeepAliveTimeout = kSecond;
 constexpr Micros kLastKeepAliveTimeout = 4 * kSecond;
 
@@ -53,7 +53,7 @@ class KeepAliveStream final : public Receiver {
 
   [[nodiscard]] const api::Caller* client() const { return channel_->context().caller.get(); }
 
-  /// Sends the responses that are next in order, and begins the requests that may begin.
+  /// Sends the responses that are next in order, and starts as many waiting requests as allowed.
   void Advance() {
     while (!is_over_) {
       if (!open_.empty() && open_.front().outcome) {
@@ -68,7 +68,7 @@ class KeepAliveStream final : public Receiver {
     }
   }
 
-  /// A stream takes no more of the port's budget than it leaves, so that busy streams get equal shares.
+  /// A stream uses no more of the port's budget than it leaves, so busy streams get equal shares.
   [[nodiscard]] bool MayBegin() const {
     return !awaits_reader_ && open_.size() < kMostOpenKeepAlives &&
            (open_.empty() || port_->keep_alives.Allows(client(), open_.size()));
@@ -93,7 +93,7 @@ class KeepAliveStream final : public Receiver {
       one->outcome = port_->RefuseWithoutLeader("keep-alive");
       return;
     }
-    // No lease has the id 0, with which a LeaseCall would list all leases.
+    // No lease has id 0, and a LeaseCall with that id would list all leases.
     one->call.emplace(one->id == 0 ? api::CallBody(api::Hello{})
                                    : api::LeaseCall{static_cast<api::LeaseId>(one->id), true},
                       ops::Terms{.patience = timeout});
@@ -109,7 +109,7 @@ class KeepAliveStream final : public Receiver {
     });
   }
 
-  /// It does not wait for the client, so a client that does not read holds none of the port's budget.
+  /// Never waits for the client, so a client that does not read holds none of the port's budget.
   void Respond() {
     KeepAlive& one = open_.front();
     if (!one.outcome->ok()) {
@@ -143,9 +143,9 @@ class KeepAliveStream final : public Receiver {
   Port* const port_;
   const std::shared_ptr<Channel> channel_;
   std::list<Incoming> waiting_;  // The channel bounds their number.
-  std::list<KeepAlive> open_;    // All but the first count in Port::keep_alives.
+  std::list<KeepAlive> open_;    // All but the first count toward PortState::keep_alives.
   bool awaits_reader_ = false;
-  bool has_ended_ = false;  // The client sends no more.
+  bool has_ended_ = false;
   bool is_over_ = false;
 };
 

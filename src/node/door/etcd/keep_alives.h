@@ -1,7 +1,7 @@
 #pragma once
-// Lease/LeaseKeepAlive: a stream of keep-alives. A client sends those of all its leases on one stream, without
-// waiting for responses. The node gets many of them at once, so that they share the leader's rounds to a
-// majority. The responses keep the order of the requests, and an unknown lease has a TTL of 0.
+// Serves Lease/LeaseKeepAlive. A client pipelines the keep-alives of all its leases on one stream.
+// Many are passed to the node at once, so that they share the leader's round trips to a majority.
+// Responses keep the order of the requests, and report a TTL of 0 for an unknown lease.
 
 #include <memory>
 
@@ -10,7 +10,7 @@
 
 namespace cairn::door::etcd {
 
-/// The port must outlive the receiver.
+/// Returns the receiver for one stream. `port` must outlive it.
 [[nodiscard]] std::shared_ptr<Receiver> BeginKeepAlives(Port* port,
                                                         std::shared_ptr<Channel> channel);
 

@@ -29,7 +29,7 @@ ops::SortBy SortByOf(RangeRequest::SortTarget target) {
 
 api::RevisionFilter FilterOf(const RangeRequest& request) {
   if (request.max_mod_revision() < 0 || request.max_create_revision() < 0) {
-    return {.least = 2, .most = 1};  // No key passes.
+    return {.least = 2, .most = 1};  // Matches no key.
   }
   return {.least = NotNegative(request.min_mod_revision()),
           .most = NotNegative(request.max_mod_revision()),
@@ -73,10 +73,10 @@ Refusal StreamRange(Job* job, ops::Query query, bool is_wrapped) {
   });
 }
 
-/// Takes an output of the scan. The last keys stay in `chunk`, because Kubernetes stops reading when
-/// its page is full, and needs the header, `more` and `count` by then.
+/// Sends an output of the scan. The last keys are held back in `chunk`, because Kubernetes stops
+/// reading when its page is full, and needs the header, `more` and `count` by then.
 void SendChunk(Job* job, ops::Scan* scan, etcdserverpb::RangeStreamResponse* chunk) {
-  constexpr std::size_t kMostHeldBackBytes = 16 * 1024;  // No reservation covers them.
+  constexpr std::size_t kMostHeldBackBytes = 16 * 1024;  // These bytes are not reserved.
   auto* const kvs = chunk->mutable_range_response()->mutable_kvs();
   Fill(&scan->entries(), kvs);
   if (scan->IsAtLastOutput()) {
@@ -93,7 +93,7 @@ void SendChunk(Job* job, ops::Scan* scan, etcdserverpb::RangeStreamResponse* chu
   chunk->Swap(&next);
 }
 
-/// Returns the least possible key that is not below the bound; empty: there is none.
+/// Returns the smallest possible key at or above `bound`, or an empty string if there is none.
 std::string LeastKeyFrom(const std::string& bound) {
   return bound.size() <= kMaxKeyBytes ? bound : api::EndOfPrefix(bound.substr(0, kMaxKeyBytes));
 }
@@ -108,10 +108,10 @@ Refusal SpanOf(const std::string& key, const std::string& end, api::KeySpan* spa
   if (end.empty()) {
     return key.size() > kMaxKeyBytes ? TooLarge() : Refusal();
   }
-  // A bound may be longer than a key: the next page begins at the last key with a zero byte appended.
+  // A bound may exceed the key size limit: clients page by appending a zero byte to the last key.
   span->to = end == std::string(1, '\0') ? std::string() : LeastKeyFrom(end);
   if (key.size() > kMaxKeyBytes && (span->from.empty() || span->from == span->to)) {
-    span->to = span->from = key.substr(0, kMaxKeyBytes);  // empty, and within the caller's prefix
+    span->to = span->from = key.substr(0, kMaxKeyBytes);  // Empty, but in the caller's prefix.
   }
   return {};
 }
@@ -129,7 +129,7 @@ ops::Shape ShapeOf(const RangeRequest& request) {
 }
 
 bool NeedsPlace(const ops::Shape& shape) {
-  constexpr std::uint64_t kFew = 4;  // The locks of etcd's clients ask for one.
+  constexpr std::uint64_t kFew = 4;  // etcd's lock clients ask for one key.
   return shape.sort == ops::SortBy::kKey
              ? shape.descending
              : shape.sort == ops::SortBy::kValue || shape.limit == 0 || shape.limit > kFew;

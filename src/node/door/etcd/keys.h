@@ -1,5 +1,5 @@
 #pragma once
-// Keys and ranges of etcd's API in the terms of cairn, and the answers to ranges.
+// Serves KV/Range and KV/RangeStream, and converts keys and ranges between etcd's API and cairn.
 
 #include <cstdint>
 #include <string>
@@ -14,25 +14,25 @@
 
 namespace cairn::door::etcd {
 
-/// etcd takes a negative limit or revision for none.
+/// Maps a negative limit or revision to 0, because etcd treats both as unset.
 [[nodiscard]] inline std::uint64_t NotNegative(std::int64_t number) {
   return number < 0 ? 0 : static_cast<std::uint64_t>(number);
 }
 
-/// `end`: see RangeRequest in proto/etcd/etcd.proto.
+/// Converts `key` and `range_end`, as defined by RangeRequest in proto/etcd/etcd.proto.
 Refusal SpanOf(const std::string& key, const std::string& end, api::KeySpan* span);
 [[nodiscard]] ops::Shape ShapeOf(const etcdserverpb::RangeRequest& request);
-/// Whether a scan of this shape needs one of Port::sorts.
+/// Returns whether a scan of this shape needs a permit from PortState::sort_limiter.
 [[nodiscard]] bool NeedsPlace(const ops::Shape& shape);
 
 void Fill(api::Entry entry, etcdserverpb::KeyValue* message);
-/// Moves the entries to the end of the messages.
+/// Moves the entries to the end of `messages`.
 void Fill(std::vector<api::Entry>* entries,
           google::protobuf::RepeatedPtrField<etcdserverpb::KeyValue>* messages);
 
 Refusal Serve(Job* job, const etcdserverpb::RangeRequest& request,
               etcdserverpb::RangeResponse* response);
-/// Reads the range once, and sends each part as a response of its own. A sorted range is one response.
+/// Reads the range once, and sends each part as its own response. A sorted range is one response.
 Refusal Serve(Job* job, const etcdserverpb::RangeRequest& request,
               etcdserverpb::RangeStreamResponse* response);
 

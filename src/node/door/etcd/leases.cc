@@ -16,7 +16,7 @@ using etcdserverpb::LeaseTimeToLiveResponse;
 
 constexpr std::int64_t kMostSeconds = 9'000'000'000;
 
-/// Responds with `head` and the keys of the lease.
+/// Responds with the fields of `lease_info`, followed by the keys of the lease.
 Refusal ListKeys(Job* job, api::LeaseId lease, const LeaseTimeToLiveResponse& head) {
   auto* const scan = job->Make<ops::Scan>(ops::Query{.shape = {.keys_only = true}, .lease = lease});
   return job->Stream(scan, nullptr, [scan, head](Job::Stage stage, Outline* outline) {
@@ -70,7 +70,7 @@ Refusal Serve(Job* job, const etcdserverpb::LeaseTimeToLiveRequest& request,
               LeaseTimeToLiveResponse* response) {
   response->set_id(request.id());
   response->set_ttl(-1);
-  if (request.id() == 0) {  // No lease has the id 0, with which a LeaseCall would list all leases.
+  if (request.id() == 0) {  // No lease has id 0, and a LeaseCall for it would list all leases.
     return job->HeadNow(response->mutable_header());
   }
   const api::LeaseCall call{static_cast<api::LeaseId>(request.id())};

@@ -1,5 +1,5 @@
 #pragma once
-// Leases of etcd's API, except keep-alives (keep_alives.h). Each function translates one message.
+// Serves etcd's Lease service, except for keep-alives (keep_alives.h).
 
 #include "node/door/etcd/job.h"
 #include "node/door/etcd/refusal.h"
@@ -11,7 +11,7 @@ Refusal Serve(Job* job, const etcdserverpb::LeaseGrantRequest& request,
               etcdserverpb::LeaseGrantResponse* response);
 Refusal Serve(Job* job, const etcdserverpb::LeaseRevokeRequest& request,
               etcdserverpb::LeaseRevokeResponse* response);
-/// An unknown lease has a TTL of -1. A client with prefixes gets the keys within these.
+/// Reports a TTL of -1 for an unknown lease. Lists only the keys within the client's prefixes.
 Refusal Serve(Job* job, const etcdserverpb::LeaseTimeToLiveRequest& request,
               etcdserverpb::LeaseTimeToLiveResponse* response);
 Refusal Serve(Job* job, const etcdserverpb::LeaseLeasesRequest& request,

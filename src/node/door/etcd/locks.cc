@@ -17,12 +17,12 @@
 namespace cairn::door::etcd {
 namespace {
 
-// As in etcd, a request without a lease gets one for this long, which nobody renews.
+// As in etcd, a request without a lease gets a lease of this length, which nobody renews.
 constexpr std::uint32_t kOwnLeaseSeconds = 60;
-// A key has a slash, a sign and 16 digits after the name.
+// A queue's key is the name, followed by a slash, a sign and 16 digits.
 constexpr std::size_t kMostQueueNameBytes = kMaxKeyBytes - 18;
 
-// These refusals come from etcd's client library, so they have no code and no "etcdserver:".
+// In etcd these errors come from the client library, so they are kUnknown and lack "etcdserver:".
 Refusal NotLeader() { return {GrpcCode::kUnknown, "election: not leader"}; }
 Refusal NoLeaderKey() { return {GrpcCode::kUnknown, "\"leader\" field must be provided"}; }
 
@@ -46,7 +46,7 @@ ops::Candidacy CandidacyOf(const std::string& name, std::int64_t lease, const st
           .grant_seconds = lease != 0 ? 0 : kOwnLeaseSeconds};
 }
 
-/// `first` fills the response. `lost`: the answer if the key is gone when its turn comes.
+/// Calls `on_first` to fill the response, or fails with `if_lost` if the key is gone by its turn.
 Refusal WaitInQueue(Job* job, const Message& request, ops::Candidacy candidacy, Refusal lost,
                     Waiters::Then first) {
   if (candidacy.name.size() > kMostQueueNameBytes || request.ByteSizeLong() > kEtcdRequestBytes) {
@@ -71,8 +71,8 @@ Refusal WaitInQueue(Job* job, const Message& request, ops::Candidacy candidacy, 
                                        std::move(candidacy), std::move(then)));
 }
 
-/// Runs the operation on a key, if the leader of `created` still has it; none: in any case. `otherwise` is
-/// the answer if it has not.
+/// Runs `operation` if the key's create revision equals `created`, and otherwise responds with
+/// `otherwise`. Without `created`, the operation always runs.
 Refusal ChangeKey(Job* job, const std::string& key, std::optional<std::int64_t> created,
                   api::TxnOperation operation, etcdserverpb::ResponseHeader* header,
                   Refusal otherwise = {}) {

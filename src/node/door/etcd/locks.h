@@ -1,5 +1,5 @@
 #pragma once
-// etcd's services Lock and Election. Both are queues of keys (api/ops/queue.h).
+// Serves etcd's Lock and Election services. Both are built on a queue of keys (api/ops/queue.h).
 
 #include "node/door/etcd/job.h"
 #include "node/door/etcd/refusal.h"
@@ -7,7 +7,7 @@
 
 namespace cairn::door::etcd {
 
-/// Lock and Campaign answer when the caller is first. A call that ends before that deletes its key.
+/// Lock and Campaign respond once the caller's key is first. Ending the call earlier deletes it.
 Refusal Serve(Job* job, const etcdserverpb::LockRequest& request,
               etcdserverpb::LockResponse* response);
 Refusal Serve(Job* job, const etcdserverpb::CampaignRequest& request,
@@ -20,7 +20,7 @@ Refusal Serve(Job* job, const etcdserverpb::ResignRequest& request,
               etcdserverpb::ResignResponse* response);
 Refusal Serve(Job* job, const etcdserverpb::LeaderRequest& request,
               etcdserverpb::LeaderResponse* response);
-/// Sends a response for each leader, and for each value that it proclaims.
+/// Sends a response for each new leader, and for each value that a leader proclaims.
 Refusal Serve(Job* job, const etcdserverpb::ObserveRequest& request,
               etcdserverpb::LeaderResponse* response);
 

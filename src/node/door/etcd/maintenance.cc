@@ -15,7 +15,7 @@
 namespace cairn::door::etcd {
 namespace {
 
-/// Sets the header, and the hash of the keys at `revision`; 0: at the present one.
+/// Fills the header and the hash of all keys at `revision`, where 0 means the current revision.
 template <typename Response>
 Refusal HashKeys(Job* job, Revision revision, Response* response) {
   auto* const scan = job->Make<ops::Scan>(ops::Query{.revision = revision, .stale = true});
@@ -39,7 +39,7 @@ Refusal HashKeys(Job* job, Revision revision, Response* response) {
   });
 }
 
-/// A client that compacts or defragments expects space back, which the default policy never gives.
+/// Warns at most once a day that compacting or defragmenting frees no space by default.
 void AdviseOnRetention(Port* port) {
   constexpr Micros kDay = 86'400 * kSecond;
   const Micros now = net::http::Loop::now();
@@ -51,7 +51,7 @@ void AdviseOnRetention(Port* port) {
   }
 }
 
-/// Follows a compaction to `first` that was refused as kFull. If the read fails, that refusal stands.
+/// Finds out why a compaction to `first` failed with kFull. Reports kFull if that read fails too.
 Refusal RefuseFullCompaction(Job* job, Revision first) {
   auto* const read = job->Make<ops::Call>(ops::RevisionCall("compact"));
   return job->Run(nullptr, [read, first] {
@@ -109,7 +109,7 @@ Refusal Serve(Job* job, const etcdserverpb::HashRequest& /*request*/,
 
 Refusal Serve(Job* job, const etcdserverpb::HashKVRequest& request,
               etcdserverpb::HashKVResponse* response) {
-  // etcd, too, has -1 before the first compaction.
+  // Like etcd, report -1 before the first compaction.
   const Revision compacted = job->port().bridge().facts().compacted;
   response->set_compact_revision(compacted == 0 ? -1 : static_cast<std::int64_t>(compacted));
   return HashKeys(job, NotNegative(request.revision()), response);

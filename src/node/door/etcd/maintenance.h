@@ -1,5 +1,5 @@
 #pragma once
-// Compaction, and what operators of etcd ask a member for.
+// Serves KV/Compact, and the alarm, defragment and hash calls of etcd's Maintenance service.
 
 #include "node/door/etcd/job.h"
 #include "node/door/etcd/refusal.h"
@@ -9,14 +9,13 @@ namespace cairn::door::etcd {
 
 Refusal Serve(Job* job, const etcdserverpb::CompactionRequest& request,
               etcdserverpb::CompactionResponse* response);
-/// Lists NOSPACE for full disks. The alarm ends by itself, so a request to deactivate it changes nothing.
+/// Lists NOSPACE for each full disk. The alarm clears itself, so deactivating it has no effect.
 Refusal Serve(Job* job, const etcdserverpb::AlarmRequest& request,
               etcdserverpb::AlarmResponse* response);
-/// Frees nothing: the space of pruned blocks comes back by itself.
+/// Does nothing, because the space of pruned blocks is freed automatically.
 Refusal Serve(Job* job, const etcdserverpb::DefragmentRequest& request,
               etcdserverpb::DefragmentResponse* response);
-/// A number for all keys as this node has them. Two nodes with equal keys have the same at the same
-/// revision.
+/// Hashes all keys in this node's store. Nodes with equal keys at a revision get the same hash.
 Refusal Serve(Job* job, const etcdserverpb::HashRequest& request,
               etcdserverpb::HashResponse* response);
 Refusal Serve(Job* job, const etcdserverpb::HashKVRequest& request,

@@ -19,7 +19,7 @@ using ChangeKind = api::ManageCall::Kind;
 /// Fills the response from the node's status after the change.
 using AfterChange = std::function<Refusal(const api::StatusReport& report)>;
 
-/// The timeout of a change, which may still be made afterwards. The task extends it while the node is working.
+/// A change may still take effect after this timeout. The task extends it while the node is busy.
 constexpr Micros kChangePatience = 15 * kSecond;
 
 Refusal NoSuchMember() { return Refuse(GrpcCode::kNotFound, "member not found"); }
@@ -61,7 +61,7 @@ Refusal RefusalOfChange(const api::Answer& answer) {
 
 Refusal OrderChange(Job* job, const api::ManageCall& call, const AfterChange& then,
                     Micros until = net::http::Loop::now() + kChangePatience) {
-  // A node gets no answer to its own removal, so it looks at its status between the tries.
+  // A node gets no reply to its own removal, so it checks its status between attempts.
   const bool is_own = call.kind == ChangeKind::kRemove && call.node == job->port().facts.self;
   auto* const sent =
       job->Make<ops::Call>(call, is_own ? ops::Terms{.deadline = until, .patience = kSecond}
@@ -80,7 +80,7 @@ Refusal OrderChange(Job* job, const api::ManageCall& call, const AfterChange& th
       if (report.replica.removed == 0 || report.members.table.open) {
         return OrderChange(job, call, then, until);
       }
-      // It may know of its removal only by a member's notice.
+      // If the node learned of its removal only from another member, its table still lists it.
       api::StatusReport after = report;
       std::erase_if(after.members.table.all,
                     [&call](const Member& member) { return member.id == call.node; });
@@ -94,7 +94,7 @@ AfterChange ListingMembers(Job* job, Response* response) {
   return [=](const api::StatusReport& report) { return ListMembers(job, report, response); };
 }
 
-/// Gives `then` the member with this id of etcd, and the node's status.
+/// Calls `callback` with the member that has this etcd id, and with the node's status.
 template <typename Then>
 Refusal WithMember(Job* job, std::uint64_t id, const Then& then) {
   return AskForMembers(job, [=](const api::StatusReport& report) {
@@ -103,14 +103,14 @@ Refusal WithMember(Job* job, std::uint64_t id, const Then& then) {
   });
 }
 
-/// The node would deny the change, too. Nobody but an admin may have it read its cluster file.
+/// The node would deny the change too, but only an admin may make it read its cluster file.
 Refusal CheckAdmin(const Job& job) {
   return job.caller() == nullptr
              ? Refusal()
              : RefusalOf(api::CheckPermission(*job.caller(), api::ManageCall{}));
 }
 
-/// Sets `listed` as Facts::look_up does.
+/// Sets `listed` to the result of ServerConfig::find_node for the request's single peer URL.
 Refusal LookUpPeer(const Job& job, const google::protobuf::RepeatedPtrField<std::string>& urls,
                    Member* listed) {
   if (Refusal denied = CheckAdmin(job); !denied.ok()) {
@@ -134,8 +134,8 @@ bool IsPeerPortInUse(const Members& table, const MemberAddress& address) {
   });
 }
 
-/// Gives a node of which only host and peer port are known the lowest free id, and a client port that is
-/// as far from its peer port as the serving node's.
+/// Completes a node of which only the host and peer port are known. It gets the lowest free id, and
+/// the same offset between its peer and client ports as the serving node.
 Refusal CompleteEntry(const Port& port, const api::StatusReport& report, Member* node) {
   if (port.bridge().has_keys()) {
     return Refuse(GrpcCode::kFailedPrecondition,
@@ -153,11 +153,11 @@ Refusal CompleteEntry(const Port& port, const api::StatusReport& report, Member*
   const MemberAddress& own = report.listens;
   MemberAddress& address = node->address;
   const int client_port = address.peer_port - own.peer_port + own.client_port;
-  // The leader refuses the port 0.
+  // An out-of-range port becomes 0, which the leader rejects.
   address.client_port = std::in_range<std::uint16_t>(client_port)
                             ? static_cast<std::uint16_t>(client_port)
                             : std::uint16_t{0};
-  if (address.peer_port == own.peer_port) {  // Another machine that is set up like this one.
+  if (address.peer_port == own.peer_port) {  // Assume another machine with the same setup.
     address.http_port = own.http_port;
     address.etcd_port = own.etcd_port;
   }
@@ -190,7 +190,7 @@ Refusal Serve(Job* job, const etcdserverpb::MemberAddRequest& request,
         return OrderChange(job, add, [job, response, id = node.id](const api::StatusReport& after) {
           const Member* const added = after.members.table.Find(id);
           if (added == nullptr) {
-            return Doubtful();  // This node lags.
+            return Doubtful();  // This node has not applied the change yet.
           }
           DescribeMember(job->port(), after, *added, response->mutable_member());
           return ListMembers(job, after, response);

@@ -10,8 +10,8 @@
 namespace cairn::door::etcd {
 namespace {
 
-/// etcd counts the present keys and the revisions that are not compacted as in use. This estimate takes
-/// all revisions in the ledger to be of one size.
+/// Estimates etcd's "size in use": the current keys plus the uncompacted revisions. Assumes that
+/// all revisions in the ledger have the same size.
 std::uint64_t SizeInUse(const api::DiskUse& disk, const NodeFacts& facts) {
   const Revision kept = facts.revision - std::min(facts.revision, facts.pruned);
   const Revision readable =
@@ -54,7 +54,7 @@ void DescribeMember(const Port& port, const api::StatusReport& report, const Mem
   if (!address.host.empty()) {
     message->add_peerurls(UrlOfMember(address.host, address.peer_port, false));
   }
-  // In etcd a member has no name and no client URL until it starts, so that clients do not turn to it.
+  // As in etcd, a member has no name or client URL until it starts, so that clients avoid it.
   if (member.votes() || member.id == port.facts.self ||
       std::ranges::count(report.members.linked, member.id, &api::PeerProgress::node) > 0) {
     message->set_name("node" + std::to_string(member.id));
@@ -76,7 +76,7 @@ Refusal Serve(Job* job, const etcdserverpb::MemberListRequest& request,
   if (!request.linearizable()) {
     return AskForMembers(job, list);
   }
-  // After a linearizable read, the node's table has every change that was done before.
+  // After a linearizable read, the node's table includes every earlier change.
   return AskForMembers(job, [=](const api::StatusReport& /*of a member*/) {
     const CallerPtr& caller = job->caller();
     const bool reads_all = caller == nullptr || !caller->is_limited();
@@ -130,7 +130,7 @@ Refusal Serve(Job* job, const etcdserverpb::MoveLeaderRequest& request,
         auto* const call = job->Make<ops::Call>(lead);
         return job->Run(nullptr, [=] {
           const Status& status = call->status();
-          // The usual text, "no leader", would hide why the target can't lead.
+          // The usual message, "no leader", would hide why the target can't lead.
           return status.ok() ? job->HeadNow(response->mutable_header())
                  : status.code() == Code::kUnavailable
                      ? Refuse(GrpcCode::kUnavailable, status.message())

@@ -1,5 +1,5 @@
 #pragma once
-// What etcd's API tells about the cluster, its nodes and its clients.
+// Serves etcd's calls for the member list, status, leader transfer and authentication.
 
 #include <cstdint>
 
@@ -10,16 +10,16 @@
 
 namespace cairn::door::etcd {
 
-/// The version of etcd's API, as three numbers. Clients choose their paths by it, and Kubernetes whether it
-/// trusts the progress of watches.
+/// The etcd version that cairn reports. Clients choose their URL paths by it, and Kubernetes
+/// decides by it whether to trust watch progress notifications.
 inline constexpr char kVersion[] = "3.6.5";
 inline constexpr char kClusterVersion[] = "3.6.0";
 
-/// The member that has this id of etcd; null if there is none.
+/// Returns the member with this etcd id, or null.
 [[nodiscard]] const Member* FindMember(const Port& port, const Members& table, std::uint64_t id);
-/// Returns etcd's id of a node, which the table may lack while this node catches up.
+/// Returns a node's etcd id. The node may be missing from `table` while this node catches up.
 [[nodiscard]] std::uint64_t MemberIdByTable(const Port& port, const Members& table, NodeId node);
-/// `report`: the status of the serving node.
+/// Fills `message` from `member`. `report` is the status of the serving node.
 void DescribeMember(const Port& port, const api::StatusReport& report, const Member& member,
                     etcdserverpb::Member* message);
 /// Fills the header and the members of a response.
@@ -31,7 +31,7 @@ Refusal ListMembers(Job* job, const api::StatusReport& report, Response* respons
   }
   return {};
 }
-/// Gives `then` the node's status. A removed node refuses, because its table gets old.
+/// Calls `callback` with the node's status. Fails on a removed node, whose member table is stale.
 template <typename Then>
 Refusal AskForMembers(Job* job, const Then& then) {
   return job->Ask<api::StatusReport>(api::StatusCall{}, [then](const api::StatusReport& report) {
@@ -44,16 +44,16 @@ Refusal Serve(Job* job, const etcdserverpb::MemberListRequest& request,
               etcdserverpb::MemberListResponse* response);
 Refusal Serve(Job* job, const etcdserverpb::StatusRequest& request,
               etcdserverpb::StatusResponse* response);
-/// Unlike in etcd, any node takes this call.
+/// Unlike in etcd, any node accepts this call.
 Refusal Serve(Job* job, const etcdserverpb::MoveLeaderRequest& request,
               etcdserverpb::MoveLeaderResponse* response);
-/// Whether the cluster has keys. Anybody may ask, as from etcd 3.7 on.
+/// Reports whether the cluster has keys. As in etcd 3.7 and later, this needs no credentials.
 Refusal Serve(Job* job, const etcdserverpb::AuthStatusRequest& request,
               etcdserverpb::AuthStatusResponse* response);
-/// Lists no users or roles if the cluster has no keys, and is refused otherwise.
+/// Returns an empty list of users or roles, or kUnimplemented if the cluster has keys.
 Refusal Serve(Job* job, const etcdserverpb::AuthListRequest& request,
               etcdserverpb::AuthListResponse* response);
-/// What a client calls first if it has a name and a password. Its token is the password.
+/// Exchanges a client's name and password for a login token. The password is its cairn token.
 Refusal Serve(Job* job, const etcdserverpb::AuthenticateRequest& request,
               etcdserverpb::AuthenticateResponse* response);
 

@@ -35,8 +35,8 @@ bool HasUnknownName(const text::Json& value, const FieldDescriptor& field) {
          field.enum_type()->FindValueByName(value.get<std::string>()) == nullptr;
 }
 
-/// Whether an enumeration has a value that it does not know. The library ignores it together with unknown
-/// fields, and the request would do something else than it says.
+/// Returns whether any enum field has an unknown value. Protobuf ignores such values along with
+/// unknown fields, which would silently change the meaning of the request.
 bool HasUnknownName(const text::Json& json, const Descriptor& type) {
   if (!json.is_object()) {
     return false;
@@ -51,7 +51,7 @@ bool HasUnknownName(const text::Json& json, const Descriptor& type) {
   return false;
 }
 
-/// The first byte after the document at the beginning, or npos.
+/// Returns the offset just past the first document, or npos.
 std::size_t EndOfDocument(std::string_view text) {
   std::size_t depth = 0;
   bool in_string = false;
@@ -80,13 +80,13 @@ std::string ToJson(const google::protobuf::Message& message) {
   google::protobuf::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
   std::string json;
-  // It fails for text that is no UTF-8 only, and all text here is cairn's own.
+  // This fails only for strings that are not UTF-8, and all strings here come from cairn.
   (void)google::protobuf::util::MessageToJsonString(message, &json, options);
   return json;
 }
 
 Refusal FromJson(std::string_view json, google::protobuf::Message* message) {
-  // Each takes a few bytes here, and a hundred and more in memory.
+  // An object takes a few bytes as JSON, but a hundred or more once parsed.
   if (std::ranges::count(json, '{') > kMostObjects) {
     return {GrpcCode::kInvalidArgument, "the request has too many parts"};
   }
@@ -145,7 +145,7 @@ void JsonPieces::Add(const google::protobuf::Message& piece) {
   piece.GetReflection()->ListFields(piece, &fields);
   const FieldDescriptor* const array = open_.back().array;
   if (fields.size() > 1 && fields.front() != array && std::ranges::count(fields, array) > 0) {
-    // The open array must go on first, whatever the numbers of the fields.
+    // Continue the open array first, regardless of field numbers.
     const std::unique_ptr<google::protobuf::Message> rest(piece.New());
     const std::unique_ptr<google::protobuf::Message> elements(piece.New());
     rest->CopyFrom(piece);
@@ -153,7 +153,7 @@ void JsonPieces::Add(const google::protobuf::Message& piece) {
     Add(*elements);
     Add(*rest);
   } else if (!fields.empty()) {
-    // The library writes {"first":…,"last":…}. An array at the end stays open for the next piece.
+    // Protobuf writes {"first":…,"last":…}. A trailing array stays open for the next chunk.
     const std::string json = ToJson(piece);
     const std::size_t from = json.find(':') + (fields.front()->is_repeated() ? 2 : 1);
     const std::size_t to = json.size() - (fields.back()->is_repeated() ? 2 : 1);

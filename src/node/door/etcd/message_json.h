@@ -1,6 +1,6 @@
 #pragma once
-// Messages as JSON, in the form of etcd's gateway: 64-bit numbers are strings, bytes are base64, and what
-// has its standard value is left out.
+// Converts Protobuf messages to and from the JSON of etcd's gateway: 64-bit numbers are strings,
+// bytes are base64, and fields with default values are omitted.
 
 #include <google/protobuf/message.h>
 
@@ -12,21 +12,21 @@
 
 namespace cairn::door::etcd {
 
-/// One line, without its end.
+/// Returns a single line, without a newline.
 [[nodiscard]] std::string ToJson(const google::protobuf::Message& message);
-/// Fields that the message does not have are ignored; all else that does not fit is refused.
+/// Ignores unknown fields, and returns kInvalidArgument for any other mismatch.
 Refusal FromJson(std::string_view json, google::protobuf::Message* message);
-/// Removes the first of the JSON documents that follow each other in a body, with the white space around it,
-/// and returns it. An empty body has one, `{}`. What is no document is the last one.
+/// Removes the first JSON document and the white space around it from `body`, and returns the
+/// document. Returns `{}` for an empty body, and the whole rest if no document ends in it.
 [[nodiscard]] std::string_view TakeDocument(std::string_view* body);
 
-/// Writes one message that comes in pieces, as Channel (channel.h) describes them.
+/// Writes one message that arrives in chunks, as described in channel.h.
 class JsonPieces {
  public:
-  /// Each function appends to `*out`, which its owner may empty at any time.
+  /// Appends all output to `*out`, which the owner may clear at any time.
   explicit JsonPieces(std::string* out) : out_(out) {}
 
-  /// Null: begins the outermost message.
+  /// Begins a nested message in `field`, or the outermost message if `field` is null.
   void Open(const google::protobuf::FieldDescriptor* field);
   void Add(const google::protobuf::Message& piece);
   void Close();
@@ -35,7 +35,7 @@ class JsonPieces {
  private:
   struct Object {
     bool is_empty = true;
-    const google::protobuf::FieldDescriptor* array = nullptr;  // that is still open
+    const google::protobuf::FieldDescriptor* array = nullptr;  // The array that is still open.
   };
 
   /// Writes what precedes the next value of this field.

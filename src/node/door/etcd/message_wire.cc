@@ -16,10 +16,10 @@ using google::protobuf::FieldDescriptor;
 using google::protobuf::internal::WireFormatLite;
 
 constexpr std::size_t kMostFields = 50'000;
-// The library reads no deeper ones.
+// Protobuf's own recursion limit.
 constexpr int kMostDepth = 100;
 
-/// Counts the fields, with those of the messages in it, until there are `most`.
+/// Counts the fields, including those of nested messages, and stops at `limit`.
 std::size_t CountFields(std::string_view bytes, const Descriptor& type, std::size_t most,
                         int depth) {
   google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(bytes.data()),
@@ -66,7 +66,7 @@ bool ReadMessage(std::string_view bytes, google::protobuf::Message* message) {
 }
 
 std::string FieldPrefix(const FieldDescriptor& field, std::size_t bytes) {
-  std::array<std::uint8_t, 16> prefix{};  // two varints, of 32 and of 64 bits
+  std::array<std::uint8_t, 16> prefix{};  // Fits a 32-bit and a 64-bit varint.
   std::uint8_t* end = WireFormatLite::WriteTagToArray(
       field.number(), WireFormatLite::WIRETYPE_LENGTH_DELIMITED, prefix.data());
   end = google::protobuf::io::CodedOutputStream::WriteVarint64ToArray(bytes, end);

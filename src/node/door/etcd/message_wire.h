@@ -1,5 +1,5 @@
 #pragma once
-// Messages in the form in which Protobuf sends them.
+// Helpers for Protobuf's binary wire format: bounded parsing, and encoding a message in chunks.
 
 #include <google/protobuf/message.h>
 
@@ -9,10 +9,10 @@
 
 namespace cairn::door::etcd {
 
-/// False: the bytes are no such message, or it has more fields than any request needs. An empty operation
-/// takes two bytes here, and a hundred in memory.
+/// Returns false if the bytes are malformed or have more fields than any request needs. The limit
+/// bounds memory: an empty operation takes two bytes on the wire, but a hundred once parsed.
 [[nodiscard]] bool ReadMessage(std::string_view bytes, google::protobuf::Message* message);
-/// What precedes a message of so many bytes in this field of another one.
+/// Returns the tag and length that precede a nested message of size `bytes` in `field`.
 [[nodiscard]] std::string FieldPrefix(const google::protobuf::FieldDescriptor& field,
                                       std::size_t bytes);
 

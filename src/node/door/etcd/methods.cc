@@ -52,7 +52,7 @@ std::span<const Method> Methods() {
       Row<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>("lease/timetolive",
                                                            "Lease/LeaseTimeToLive"),
       Row<LeaseLeasesRequest, LeaseLeasesResponse>("lease/leases", "Lease/LeaseLeases"),
-      // Older names, which clients still use.
+      // Older aliases, which clients still use.
       Row<LeaseRevokeRequest, LeaseRevokeResponse>("kv/lease/revoke", ""),
       Row<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>("kv/lease/timetolive", ""),
       Row<LeaseLeasesRequest, LeaseLeasesResponse>("kv/lease/leases", ""),
@@ -138,7 +138,7 @@ class MethodCall final : public Receiver {
   const Method* const method_;
   Port* const port_;
   const std::shared_ptr<Channel> channel_;
-  std::shared_ptr<void> room_;  // of the request that is being served
+  std::shared_ptr<void> room_;  // Keeps the request counted against flow control.
   std::optional<Job> job_;
 };
 
@@ -146,7 +146,7 @@ class MethodCall final : public Receiver {
 
 Refusal AdmitStream(const Method* method, Port* port, Channel::Context* context) {
   if (method != nullptr && method->kind != Method::Kind::kStream) {
-    return {};  // Calls that wait for a lock or follow an election are counted in locks.cc.
+    return {};  // locks.cc counts the calls that wait for a lock or observe an election.
   }
   context->share = port->streams.Open(*context);
   return context->share == nullptr ? TooBusy() : Refusal();
@@ -172,7 +172,7 @@ std::string_view CountedName(const Method* method) {
   if (method == nullptr) {
     return "Watch/Watch";
   }
-  // An older name follows the row that it stands for.
+  // An alias comes after its main row, so the search finds the main row first.
   return method->rpc.empty() ? std::ranges::find(Methods(), method->serve, &Method::serve)->rpc
                              : method->rpc;
 }

@@ -1,6 +1,6 @@
 #pragma once
-// The table of etcd's remote procedures that cairn serves, except watches. Each protocol of the door
-// finds them here: a row translates no bytes, only messages.
+// The table of the etcd methods that cairn serves, except Watch. gRPC and the JSON gateway share
+// it, because its handlers work on parsed messages.
 
 #include <cstdint>
 #include <memory>
@@ -12,33 +12,33 @@
 namespace cairn::door::etcd {
 
 struct Method {
-  std::string_view path;  ///< Of HTTP, below /v3/; empty: it has none.
-  /// Of gRPC: "Service/Method" in etcdserverpb, otherwise the whole path. Empty: an older name of another row.
+  std::string_view path;  ///< The HTTP path below /v3/; empty if there is none.
+  /// The gRPC name: "Service/Method" in etcdserverpb, or else the full path. Empty for an alias.
   std::string_view rpc;
   enum class Kind : std::uint8_t {
     kUnary,
-    kStream,  ///< Takes many requests, and answers each. It needs `begin`.
-    kFeed,    ///< Takes one request, and has many responses (Job::Send).
+    kStream,  ///< Many requests, each with a response. Needs `new_receiver`.
+    kFeed,    ///< One request, many responses (Job::Send).
     kOpen,    ///< Unary, and needs no credentials.
   } kind;
   std::unique_ptr<Message> (*request)();
   std::unique_ptr<Message> (*response)();
-  /// Requires: messages of the types above.
+  /// Requires: the messages come from the two functions above.
   Refusal (*serve)(Job* job, Message* request, Message* response);
-  /// Not null: the method has a receiver of its own, in place of the three functions above.
+  /// If set, creates the method's own receiver, which replaces the three functions above.
   std::shared_ptr<Receiver> (*begin)(Port* port, std::shared_ptr<Channel> channel) = nullptr;
 };
 
-/// Null if it is not served.
+/// Both return null if cairn does not serve the method.
 [[nodiscard]] const Method* FindMethod(std::string_view path);
 [[nodiscard]] const Method* FindRpc(std::string_view rpc);
 
-/// Adds all that is served, watches included.
+/// Registers the metrics of all methods, including Watch.
 void AddMethodsTo(CallCounts* calls);
-/// Under which name a call of the method is counted. Null: a watch.
+/// Returns the gRPC name under which calls of `method` are counted. Null stands for Watch.
 [[nodiscard]] std::string_view CountedName(const Method* method);
 
-/// Counts a call that can stay open for long towards its client's share, or refuses it. Null: a watch.
+/// Charges a bidirectional stream to its client's share, or rejects it. Null stands for Watch.
 [[nodiscard]] Refusal AdmitStream(const Method* method, Port* port, Channel::Context* context);
 
 /// Returns the receiver for a call of the method.

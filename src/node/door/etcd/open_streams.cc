@@ -6,7 +6,7 @@ namespace cairn::door::etcd {
 
 OpenStreams::OpenStreams(std::size_t most_connections) {
   const net::http::ServerOptions server;
-  // The server keeps half of its memory for requests for large bodies.
+  // The server lets large bodies use only half of its request memory.
   budgets_ = std::make_shared<Budgets>(
       Budgets{.connections = engine::Budget(most_connections),
               .streams = engine::Budget(server.most_streams),

@@ -1,7 +1,7 @@
 #pragma once
-// Gives each client a share (core/engine/budget.h) of what long calls hold at the HTTP server: connections,
-// streams, and the bodies of requests. The server bounds these too, but it does not know the clients, and it
-// never closes a connection that has an open call. This class belongs to the thread of the port.
+// StreamLimiter gives each client a share (core/engine/budget.h) of the connections, streams and
+// request bodies that long-lived calls hold. The HTTP server limits these too, but it does not know
+// the clients, and never closes a connection with an open call. Use it only on the port's thread.
 
 #include <cstddef>
 #include <map>
@@ -18,8 +18,8 @@ class OpenStreams {
  public:
   explicit OpenStreams(std::size_t most_connections);
 
-  /// Counts a call until the last copy of the result is destroyed, which may happen after this object is.
-  /// Returns null if the client has used up its share. Calls without a client are never refused.
+  /// Counts a call until the last copy of the result is destroyed, which may outlive this object.
+  /// Returns null if the client has used up its share. Anonymous calls are never rejected.
   [[nodiscard]] std::shared_ptr<void> Open(const Channel::Context& call);
 
  private:
@@ -27,8 +27,8 @@ class OpenStreams {
     engine::Budget connections;
     engine::Budget streams;
     engine::Budget body_bytes;
-    std::map<std::pair<std::string, const void*>, std::size_t> calls =
-        {};  // By client and connection.
+    // The number of open calls, by client name and connection.
+    std::map<std::pair<std::string, const void*>, std::size_t> calls = {};
   };
   std::shared_ptr<Budgets> budgets_;
 };

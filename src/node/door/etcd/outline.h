@@ -1,9 +1,10 @@
 #pragma once
-// A response as a sequence of pieces, so that it never has to be in memory as a whole.
+// ResponseBuilder holds a response as a sequence of chunks, so that it never has to fit in memory.
 //
-// Protobuf messages concatenate, but gRPC states the length of a message before its first byte, and so does
-// Protobuf for each message within. The outline keeps these lengths when it drops its pieces. After Rewind the
-// same content is added again, and each piece can be sent as soon as it exists.
+// Protobuf messages can be concatenated, but gRPC needs the length of a message before its first
+// byte, and so does Protobuf for each nested message. The builder keeps these lengths when it
+// discards chunks. After Rewind, the caller adds the same content again, and can send each chunk as
+// soon as it exists.
 
 #include <cstddef>
 #include <memory>
@@ -15,10 +16,10 @@ namespace cairn::door::etcd {
 
 class Outline {
  public:
-  /// `first` is the first piece, and has the type of the response.
+  /// `first` is the first chunk, and has the type of the response.
   explicit Outline(std::unique_ptr<Message> first);
 
-  /// The piece to which the next fields of the open message are added. Requires: Type is type().
+  /// Returns the chunk for the next fields of the open message. Requires: Type matches type().
   template <typename Type>
   [[nodiscard]] Type* Piece() {
     if (steps_.empty() || steps_.back().piece == nullptr) {
@@ -26,45 +27,45 @@ class Outline {
     }
     return static_cast<Type*>(steps_.back().piece.get());
   }
-  /// Begins a message in this field of the open one.
+  /// Begins a nested message in this field of the open message.
   void Open(int field_number);
   void Close();
-  /// The number of open messages within the response.
+  /// Returns the number of open nested messages.
   [[nodiscard]] std::size_t depth() const { return open_.size(); }
-  /// Of the innermost open message.
+  /// Returns the type of the innermost open message.
   [[nodiscard]] const google::protobuf::Descriptor* type() const {
     return open_.empty() ? type_ : open_.back().field->message_type();
   }
 
-  /// Measures the pieces, and frees them.
+  /// Adds the sizes of the chunks to the lengths, and frees the chunks.
   void Drop();
-  /// Begins again. Requires: nothing was sent. The lengths are right if all open messages were closed.
+  /// Starts over. Requires: nothing was sent. The lengths are valid if all nested messages ended.
   void Rewind();
-  /// Sends the pieces, and frees them. `last`: they complete the response. Requires for gRPC: `last`, or
-  /// the outline was rewound.
+  /// Sends and frees the chunks. `last` means that they complete the response. For gRPC, either
+  /// `last` must be true or Rewind must have been called.
   void Send(Channel* channel, bool last);
 
  private:
-  /// Adds a piece, or opens a message in a field, or with neither closes one.
+  /// Adds `chunk`, or begins a message in `field`, or ends a message if both are null.
   struct Step {
     std::unique_ptr<Message> piece = nullptr;
     const google::protobuf::FieldDescriptor* field = nullptr;
-    std::size_t number = 0;  // of the opened message, in lengths_
+    std::size_t number = 0;  // Into lengths_, for the message that begins.
   };
 
-  /// Counts bytes for the innermost open message.
+  /// Adds `bytes` to the length of the innermost open message.
   void Count(std::size_t bytes);
-  /// Counts the last piece, to which nothing more is added.
+  /// Counts the last chunk, which must be complete.
   void CountPiece();
 
   const google::protobuf::Descriptor* const type_;
   std::vector<Step> steps_;
   std::vector<Step> open_;
-  std::size_t length_ = 0;            // of the response
-  std::vector<std::size_t> lengths_;  // of the messages within, in the order of opening
+  std::size_t length_ = 0;
+  std::vector<std::size_t> lengths_;  // In the order in which the messages begin.
   std::size_t opened_ = 0;
   bool is_rewound_ = false;
-  bool has_begun_ = false;  // to send
+  bool has_begun_ = false;
 };
 
 }  // namespace cairn::door::etcd

@@ -1,7 +1,7 @@
 #pragma once
-// How often watches get messages. A message costs the node and its client more than the changes in it. So if
-// there are too many messages, each watch gets fewer of them, with more changes in each, and the writes that
-// cause them keep their speed.
+// WatchPacer limits the rate of watch messages at a port. A message costs the node and the client
+// more than the events in it. So under load each watch gets fewer messages with more events in
+// each, and the writes that cause them keep their speed.
 
 #include <algorithm>
 
@@ -11,7 +11,7 @@ namespace cairn::door::etcd {
 
 class Pace {
  public:
-  /// A message was sent. Returns how long its watch must wait before it gets the next one.
+  /// Records a sent message. Returns how long its watch must wait before the next message.
   Micros Next(Micros now) {
     free_at_ = std::max(free_at_, now) + kMessageTime;
     const Micros wait = free_at_ - now;
@@ -22,8 +22,8 @@ class Pace {
   /// 5,000 messages a second.
   static constexpr Micros kMessageTime = 200;
   static constexpr Micros kBurst = 2'000;
-  /// Longer waits end early, at a multiple of this time. Many watches then share one turn of the node's loop
-  /// and one write to each socket.
+  /// Longer waits are rounded down to end at a multiple of this time, so that many watches share
+  /// one turn of the node's loop and one write to each socket.
   static constexpr Micros kRound = 25'000;
 
   Micros free_at_ = 0;

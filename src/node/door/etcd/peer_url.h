@@ -1,5 +1,5 @@
 #pragma once
-// The peer URL by which a client of etcd says where a member is.
+// Parses the peer URLs with which etcd's clients give the address of a member.
 
 #include <cstdint>
 #include <optional>
@@ -15,8 +15,8 @@ struct PeerUrl {
   friend bool operator==(const PeerUrl&, const PeerUrl&) = default;
 };
 
-/// Reads "http://HOST:PORT". The scheme may be https, and means nothing: the nodes' keys decide whether
-/// links are encrypted. Nothing if the port is missing, or if anything follows it.
+/// Parses "http://HOST:PORT", or returns nullopt if the port is missing or anything follows it.
+/// "https" is accepted but has no effect: the nodes' keys decide whether links are encrypted.
 [[nodiscard]] std::optional<PeerUrl> ParsePeerUrl(std::string_view url);
 
 }  // namespace cairn::door::etcd

@@ -37,7 +37,7 @@ Refusal Port::RefuseWithoutLeader(std::string_view call) const {
 }
 
 std::uint64_t MemberIdIn(const Hash& cluster, NodeId node, Slot admitted) {
-  // The lowest four bits have room for every node.
+  // Every node id fits in the lowest four bits.
   return ((NumberAt(cluster, 8) ^ (admitted << 4U)) & ~std::uint64_t{0xF}) | node;
 }
 

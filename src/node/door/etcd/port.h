@@ -1,6 +1,6 @@
 #pragma once
-// What all calls at the etcd port share: the way to the node, and the facts that responses tell.
-// It belongs to the thread of the port.
+// PortState is what all calls at an etcd port share: access to the node, the configuration, and the
+// resource limits. Use it only on the port's thread.
 
 #include <cstddef>
 #include <cstdint>
@@ -27,63 +27,62 @@ namespace cairn::door::etcd {
 
 /// The default of etcd's --max-request-bytes.
 inline constexpr std::size_t kEtcdRequestBytes = std::size_t{1536} * 1024;
-/// The largest transaction, as base64 and with what stands around it.
+/// Fits the largest transaction in base64, with its surrounding JSON.
 inline constexpr std::size_t kMostRequestBytes = (std::size_t{2048} + 64) * 1024;
 
 struct Facts {
   NodeId self = 0;
   Hash cluster = {};          ///< Hash of the genesis block.
-  std::set<NodeId> tls = {};  ///< The nodes whose etcd port has TLS, if they have such a port.
-  std::string folder = {};    ///< Where a snapshot has its scratch file.
-  /// The node with this host and peer port in the cluster file, as that is now. If there is none, the
-  /// result has the id 0 and only these two. Usage if the file is wrong, or allows no node at that host.
+  std::set<NodeId> tls = {};  ///< The nodes whose etcd port, if any, uses TLS.
+  std::string folder = {};    ///< For the scratch files of snapshots.
+  /// Rereads the cluster file and returns the node with this address, or else a Member with id 0
+  /// and only this address. Returns kUsage if the file is invalid or allows no node on that host.
   std::function<Result<Member>(const std::string& host, std::uint16_t peer_port)> look_up = {};
-  /// The node's metrics in Prometheus' text format.
+  /// Returns the node's metrics in Prometheus' text format.
   std::function<std::string()> metrics = [] { return std::string(); };
-  /// The size at which the node's data would leave no room for new blocks, in bytes.
+  /// Returns the data size in bytes at which no space would be left for new blocks.
   std::function<std::uint64_t()> quota = [] { return std::uint64_t{0}; };
-  /// A quiet watch with `progress_notify` hears this often how far it has come.
+  /// How often an idle watch with `progress_notify` gets a progress notification.
   Micros progress_every = 600 * kSecond;
-  std::vector<std::uint16_t> more_ports = {};  ///< The further etcd ports of a crash test's node.
+  std::vector<std::uint16_t> more_ports = {};  ///< Further etcd ports, in a crash test.
 };
 
-/// As Port::MemberIdOf. `cluster`: the hash of the genesis block.
+/// Like PortState::MemberId, for the cluster with this genesis block hash.
 [[nodiscard]] std::uint64_t MemberIdIn(const Hash& cluster, NodeId node, Slot admitted);
 
 struct Port {
   Runner* runner = nullptr;
   Facts facts = {};
   std::function<void(const std::string&)> warn = [](const std::string&) {};  ///< Writes to the log.
-  std::optional<Micros> advised = std::nullopt;  ///< When the log last named `cairn retain`.
+  std::optional<Micros> advised = std::nullopt;
   Watches watches = {};
-  std::size_t kept_bytes = 0;  ///< Of the responses that are being built (job.h).
-  /// For writes that may return entries. A few bytes of request can cause a megabyte of result, which
-  /// exists three times and can't wait once the write is applied.
+  std::size_t kept_bytes = 0;  ///< Total of the responses that jobs are building (job.h).
+  /// Limits the writes that may return entries. A tiny request can produce a megabyte of result,
+  /// which is held in three copies and can't be delayed once the write is applied.
   Places results = Places(64);
-  /// For ranges in another order than that of their keys. Each holds up to ops::Query::memory.
+  /// Limits the ranges that are not in ascending key order. Each holds up to ops::Query::memory.
   Places sorts = Places(16);
-  Waiters waiters = Waiters(0);               ///< The door gives them half of its connections.
-  OpenStreams streams = OpenStreams(10'000);  ///< The door sets the number of its connections.
-  /// The keep-alives that the node is working on, beyond the first of each stream.
+  Waiters waiters = Waiters(0);               ///< EtcdPort sets the limit: half its connections.
+  OpenStreams streams = OpenStreams(10'000);  ///< EtcdPort sets the limit.
+  /// Limits the keep-alives in flight, not counting the first of each stream.
   engine::Budget keep_alives = engine::Budget(4096);
-  /// For snapshots. Each has a scratch file with all keys and values.
+  /// Limits the snapshots. Each has a scratch file with all keys and values.
   Places snapshots = Places(2);
-  system::Worker disk = system::Worker();  ///< For jobs that wait for the disk.
+  system::Worker disk = system::Worker();  ///< Runs blocking disk I/O.
   CallCounts calls = {};
 
   [[nodiscard]] Bridge& bridge() const { return runner->bridge(); }
-  /// Whether the node has had no leader for a second. New requests that require a leader are then refused.
+  /// Returns true after a second without a leader. New requests that require a leader then fail.
   [[nodiscard]] bool IsLeaderless() const;
-  /// Whether the node has received no changes for longer than an election takes. Open watches and waiting
-  /// calls that require a leader then end, so that their clients move to another node.
+  /// Returns whether the node has been unable to receive changes for longer than an election takes.
+  /// Watches and waiting calls that require a leader then end, so that their clients fail over.
   [[nodiscard]] bool IsStalled() const;
-  /// Returns the refusal of a call that requires a leader. The engine never sees that call, so in a crash test
-  /// this also reports its name to the test.
+  /// Returns the error for a call that requires a leader. The engine never sees such a call, so in
+  /// a crash test this also reports the name `call` to the test.
   [[nodiscard]] Refusal RefuseWithoutLeader(std::string_view call) const;
-  /// A number that names the member among those of all clusters, also among earlier ones with its id.
+  /// Returns a member's etcd id, which differs between clusters and between uses of one node id.
   [[nodiscard]] std::uint64_t MemberIdOf(NodeId node, Slot admitted) const;
-  /// Fills the header of a response, with the node's present term. `revision`: that of the write, or
-  /// the store's.
+  /// Fills a response header with `revision`, the cluster and member ids, and the current term.
   void Head(Revision revision, etcdserverpb::ResponseHeader* header) const;
 };
 

@@ -22,7 +22,7 @@ using etcdserverpb::HealthCheckResponse;
 constexpr char kProbeText[] = "text/plain; charset=utf-8";
 constexpr std::string_view kLivez = "/livez";
 constexpr std::string_view kReadyz = "/readyz";
-// The only check of /livez, and the only one that needs no answer of the node.
+// The only check of /livez, and the only check that needs no reply from the node.
 constexpr std::string_view kAliveCheck = "serializable_read";
 
 bool HasStuckLoop(const Bridge& bridge) { return bridge.SinceLastTurn() >= kStuck; }
@@ -31,7 +31,7 @@ bool IsBelow(std::string_view path, std::string_view root) {
   return path.starts_with(root) && (path.size() == root.size() || path[root.size()] == '/');
 }
 
-/// `report` null: the node has not answered, or was not asked.
+/// `report` is null if the node has not replied or was not asked.
 std::vector<api::ReadinessCheck> EtcdChecks(const Bridge& bridge, const api::StatusReport* report) {
   const std::string silence = report == nullptr ? "the node does not answer" : "";
   const bool is_learner = report != nullptr && report->replica.role == api::NodeRole::kLearner;
@@ -42,7 +42,7 @@ std::vector<api::ReadinessCheck> EtcdChecks(const Bridge& bridge, const api::Sta
           {"non_learner", is_learner ? "the node has no vote" : silence}};
 }
 
-/// Those of the checks that the path names, and that the parameters do not exclude.
+/// Returns the checks that the path selects and that no `exclude` parameter removes.
 std::vector<api::ReadinessCheck> AskedChecks(const net::http::Request& request,
                                              std::vector<api::ReadinessCheck> checks) {
   const std::string_view root = IsBelow(request.path, kLivez) ? kLivez : kReadyz;
@@ -80,7 +80,7 @@ net::http::Reply HealthReply(bool is_healthy) {
           .body = text::Dump({{"health", is_healthy ? "true" : "false"}})};
 }
 
-/// Sends the reply for the node's status; null: it has not answered.
+/// Fetches the node's status and sends `make_reply(status)`. The status is null if none arrives.
 void ReplyByStatus(Port* port, const net::http::ExchangePtr& exchange,
                    std::function<net::http::Reply(const api::StatusReport*)> reply) {
   struct Probe {
@@ -104,7 +104,7 @@ HealthCheckResponse::ServingStatus ServingStatusOf(const Bridge& bridge, bool is
                                                           : HealthCheckResponse::SERVING;
 }
 
-/// Has an output at once, and then every second.
+/// Produces an output at once, and then every second.
 class EverySecond final : public ops::Op {
  public:
   EverySecond() : ops::Op({}) {}

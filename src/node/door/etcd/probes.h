@@ -1,6 +1,6 @@
 #pragma once
-// What load balancers and supervisors ask a member of etcd: /health, /livez and /readyz, and gRPC's service
-// Health. The answers are those of http_port (api/readiness.h), in etcd's forms.
+// Serves etcd's health probes for load balancers and supervisors: /health, /livez, /readyz and
+// gRPC's Health service. The results match the HTTP port's (api/readiness.h), in etcd's formats.
 
 #include <string_view>
 
@@ -12,13 +12,13 @@
 namespace cairn::door::etcd {
 
 [[nodiscard]] bool IsProbe(std::string_view path);
-/// Requires: the path is a probe.
+/// Requires: IsProbe is true for the request's path.
 void ServeProbe(Port* port, const net::http::ExchangePtr& exchange);
 
-/// As in etcd, a node serves also without a majority, so this suits a probe of liveness.
+/// As in etcd, a node reports SERVING even without a majority, so this suits a liveness probe.
 Refusal Serve(Job* job, const etcdserverpb::HealthCheckRequest& request,
               etcdserverpb::HealthCheckResponse* response);
-/// Sends the same status now, and whenever it changes.
+/// Sends the same status as Check, at once and whenever it changes.
 Refusal Serve(Job* job, const etcdserverpb::HealthWatchRequest& request,
               etcdserverpb::HealthCheckResponse* response);
 

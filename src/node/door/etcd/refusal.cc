@@ -34,7 +34,7 @@ Refusal RefusalOf(const Status& status) {
     case Code::kFull:
       return Refuse(GrpcCode::kResourceExhausted, "mvcc: database space exceeded");
     case Code::kDenied:
-      // etcd's clients tell errors of one code apart by their texts.
+      // etcd's clients distinguish errors with the same code by their messages.
       return Refuse(GrpcCode::kPermissionDenied, status.reason() == Reason::kKeyExists
                                                      ? "permission denied: key already exists"
                                                      : "permission denied");

@@ -1,6 +1,6 @@
 #pragma once
-// How clients of etcd are told that something failed: by a code of gRPC, and by a text that some of
-// them compare.
+// RpcStatus is the result of a call as etcd's clients see it: a gRPC code and a message. Some
+// clients compare the messages, so they follow etcd's.
 
 #include <string>
 
@@ -8,7 +8,7 @@
 
 namespace cairn::door::etcd {
 
-/// The numbers are those of gRPC.
+/// The values are gRPC's.
 enum class GrpcCode : int {
   kOk = 0,
   kUnknown = 2,
@@ -31,13 +31,13 @@ struct [[nodiscard]] Refusal {
   [[nodiscard]] bool ok() const { return code == GrpcCode::kOk; }
 };
 
-/// What follows "etcdserver: " in the text.
+/// Returns an error whose message is "etcdserver: " followed by `reason`.
 Refusal Refuse(GrpcCode code, const std::string& why);
-/// For limits of cairn and of etcd alike.
+/// Reports that a request exceeds a size limit of cairn or of etcd.
 Refusal TooLarge();
-/// Nobody can say whether the request was applied.
+/// Reports a timeout, after which the request may or may not have been applied.
 Refusal Doubtful();
-/// Ok if the status says that the request was applied, or that a transaction ran its other branch.
+/// Converts a status. kConditionFailed becomes OK: the transaction ran its failure branch.
 Refusal RefusalOf(const Status& status);
 
 /// Appended to "is not served by cairn" for the calls that manage users and roles.
@@ -47,10 +47,9 @@ inline constexpr char kUsersAdvice[] =
     "role and token_sha256 (the SHA-256 of the password), and run `cairn keys reload`";
 
 Refusal NoLeaderRefusal();
-/// The port has no room for the call, and has done nothing.
+/// Reports that the port is at capacity and has not executed the call.
 Refusal TooBusy();
 
-/// The HTTP status for the code.
 [[nodiscard]] int HttpStatusOf(GrpcCode code);
 
 }  // namespace cairn::door::etcd

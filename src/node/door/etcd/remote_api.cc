@@ -69,7 +69,7 @@ class GrpcChannel final : public Channel {
 
   const std::shared_ptr<net::grpc::Call> call_;
   CountedCall counted_;
-  std::string pieces_;  // that are not written yet
+  std::string pieces_;
   std::size_t depth_ = 0;
 };
 

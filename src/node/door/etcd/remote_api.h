@@ -1,5 +1,5 @@
 #pragma once
-// Etcd's API over gRPC, as etcdctl and most libraries speak it.
+// Serves etcd's API over gRPC, which etcdctl and most client libraries use.
 
 #include "net/http/exchange.h"
 #include "node/door/etcd/port.h"
@@ -7,9 +7,9 @@
 
 namespace cairn::door::etcd {
 
-/// Serves an exchange for which net::grpc::IsCall holds.
+/// Serves an exchange for which net::grpc::IsCall is true.
 void ServeGrpc(Port* port, const net::http::ExchangePtr& exchange);
-/// The reply that refuses such an exchange before it is served.
+/// Returns the HTTP reply that rejects a gRPC call before it is served.
 [[nodiscard]] net::http::Reply GrpcErrorReply(const Refusal& refusal);
 
 }  // namespace cairn::door::etcd

@@ -15,7 +15,7 @@
 namespace cairn::door::etcd {
 namespace {
 
-/// Reads of all keys, of which each may lose its revision to pruning.
+/// A scan of all keys starts over if it loses its revision to pruning.
 constexpr int kMostSnapshotReads = 3;
 constexpr std::uint64_t kPiecesBetweenRights = 8;
 
@@ -54,7 +54,7 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
   }
 
  private:
-  /// The disk thread has it during a step, and the port's thread between two steps.
+  /// The disk thread uses this during a step, and the port's thread between steps.
   struct Work {
     explicit Work(const std::string& folder) : file(folder) {}
     SnapshotFile file;
@@ -83,11 +83,11 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
     ++dropped_;
     task_.Stop();
     if (work_ != nullptr) {
-      port_->disk.Post([work = std::move(work_)] {});  // A large file takes long to close.
+      port_->disk.Post([work = std::move(work_)] {});  // Closing a large file is slow.
     }
   }
 
-  /// Runs `step` on the disk thread, and then `next` here, unless the work was dropped meanwhile.
+  /// Runs `step` on the disk thread, then `next` on this thread unless the state was discarded.
   void OnDisk(std::function<Status(Work*)> step, Next next) {
     port_->disk.Post([step = std::move(step), next, work = work_, self = weak_from_this(),
                       dropped = dropped_, loop = &port_->bridge().loop()] {
@@ -113,7 +113,7 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
                why));
   }
 
-  /// `id` 0: all that one answer has room for.
+  /// Adds lease `id` to the file. With id 0, adds as many leases as fit in one reply.
   void AskLeases(api::LeaseId id, Next next) {
     task_.Stop();
     task_.Run(&ask_.emplace(api::LeaseCall{.id = id}), [this, next](Task::Event /*end*/) {
@@ -156,7 +156,7 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
         &SnapshotCall::AskUnknownLease);
   }
 
-  /// Such a lease was granted after the list was made, or the list was full.
+  /// A lease is unknown if it was granted after the list was fetched, or if the list was truncated.
   void AskUnknownLease() {
     if (work_->unknown_leases.empty()) {
       return MakePiece();
@@ -180,7 +180,7 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
     if (work_->piece.bytes.empty()) {
       return MakePiece();
     }
-    // The server resets a stream whose client has stopped reading, which frees the place.
+    // The server resets a stream whose client has stopped reading, which releases the permit.
     channel_->AwaitRoom(work_->piece.bytes.size(), [this] { SendPiece(); });
   }
 
@@ -200,7 +200,8 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
     }
   }
 
-  /// A reload may have removed the client, or given it prefixes, of which none covers the empty key.
+  /// A reload may have removed the client or limited it to prefixes. No prefix covers the empty
+  /// key.
   void AskRights() {
     task_.Stop();
     const api::RangeCall nothing{.to = api::KeyAfter({}), .count_only = true, .stale = true};
@@ -216,8 +217,8 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
   Task task_;
   std::optional<Places::Ticket> place_;
   std::shared_ptr<Work> work_;
-  std::uint64_t dropped_ = 0;  // counts DropWork
-  std::uint64_t sent_ = 0;     // pieces
+  std::uint64_t dropped_ = 0;  // Incremented by DiscardState.
+  std::uint64_t sent_ = 0;
   int reads_ = 0;
   bool has_request_ = false;
 };

@@ -1,9 +1,9 @@
 #pragma once
-// Maintenance/Snapshot: the keys and leases as a file that etcd restores (snapshot_file.h).
+// Serves Maintenance/Snapshot: the keys and leases as a file that etcd restores (snapshot_file.h).
 //
-// The call first reads all keys, as fast as the disk takes them. Only then does it send, so a slow client
-// holds no state of the node, and neither a compaction nor pruning can take its revision away. The node allows
-// the read to whoever may read all keys, as it does a backup.
+// The call reads all keys, as fast as the disk can store them, before it sends anything. So a slow
+// client pins no state in the node, and can't lose its revision to compaction or pruning. As with a
+// backup, the client needs permission to read all keys.
 
 #include <memory>
 
@@ -12,7 +12,7 @@
 
 namespace cairn::door::etcd {
 
-/// The port must outlive the receiver.
+/// Returns the receiver for one call. `port` must outlive it.
 [[nodiscard]] std::shared_ptr<Receiver> BeginSnapshot(Port* port, std::shared_ptr<Channel> channel);
 
 }  // namespace cairn::door::etcd

@@ -9,7 +9,7 @@
 namespace cairn::door::etcd {
 namespace {
 
-/// The node goes on taking writes while the scratch file is there.
+/// Disk space that the scratch file leaves free, because the node keeps accepting writes.
 constexpr std::uint64_t kSparedBySnapshot = 2 * kDiskReserveBytes;
 constexpr std::size_t kPlacesReadAtATime = 128;
 constexpr std::size_t kKeysMergedAtATime = 16 * 1024;
@@ -70,7 +70,7 @@ Status SnapshotFile::Rewind(const bolt::Meta& meta) {
   remaining_ = meta.bytes();
   last_key_ = {};
   finished_.reset();
-  // etcd expects these, though they are empty.
+  // etcd expects these buckets, even if they are empty.
   for (const char* name : {"alarm", "auth", "authRoles", "authUsers", "cluster"}) {
     writer_->EndBucket(name);
   }
@@ -117,8 +117,8 @@ Status SnapshotFile::WriteKey() {
 
 void SnapshotFile::WriteRest() {
   if (revision_ > last_key_.revision) {
-    // etcd's tools take the last record's revision for the store's, also as the base of --bump-revision. This
-    // one deletes the empty key, which no client can have or watch.
+    // etcd's tools take the store's revision from the last record, also for --bump-revision. So add
+    // a record that deletes the empty key, which no client can have or watch.
     writer_->Add(bolt::EncodeRecordKey({revision_, 0, /*is_deletion=*/true}), {"\x0a\x00", 2});
   }
   writer_->EndBucket(bolt::kKeyBucket);

@@ -1,10 +1,11 @@
 #pragma once
-// Makes a snapshot of etcd (formats/bolt/etcd_records.h) from the keys and leases of one revision, with all before it
-// marked as compacted.
+// SnapshotFile builds an etcd snapshot (formats/bolt/etcd_records.h) from the keys and leases of
+// one revision. All earlier revisions are marked as compacted.
 //
-// The keys come in their own order, and the file has them in the order of revisions. So their records go to a
-// scratch file, and so do sorted runs that say where each record is. A merge of the runs gives the order: once
-// to measure the file, and once to write it. Memory holds the leases, one run, and 3 KiB for every other run.
+// The keys arrive in key order, but the snapshot needs revision order, so this is an external sort.
+// The records go to a scratch file, along with sorted runs of their locations. The runs are merged
+// twice: to measure the snapshot, and to write it. Memory holds the leases, one whole run, and 3
+// KiB for every other run.
 
 #include <cstddef>
 #include <cstdint>
@@ -25,31 +26,31 @@
 
 namespace cairn::door::etcd {
 
-/// Its functions wait for the disk, and so does its destructor. Errors are those of system::ScratchFile.
+/// All functions, including the destructor, may block on disk. Errors are system::ScratchFile's.
 class SnapshotFile {
  public:
   static constexpr std::size_t kPieceBytes = std::size_t{128} << 10;
 
   struct Piece {
-    std::string bytes = {};       ///< Empty while the file is measured.
-    std::uint64_t remaining = 0;  ///< Bytes behind these, without the checksum.
-    bool is_last = false;         ///< The bytes are the checksum.
+    std::string bytes = {};       ///< Empty during the measuring pass.
+    std::uint64_t remaining = 0;  ///< Bytes after this chunk, excluding the checksum.
+    bool is_last = false;         ///< This chunk is the checksum.
   };
 
-  /// The scratch file is in `folder`. A run has `run_keys`.
+  /// Puts the scratch file in `directory`, and sorts `keys_per_run` keys at a time.
   explicit SnapshotFile(const std::string& folder, std::size_t run_keys = std::size_t{1} << 16);
 
   void AddLeases(const std::vector<api::LeaseState>& leases);
   [[nodiscard]] Status AddKeys(const std::vector<api::Entry>& entries);
-  /// The leases that keys name and that were not added. They get the shortest time, unless they still are.
+  /// Returns the leases that keys use but that were not added. Any never added get the minimum TTL.
   [[nodiscard]] std::vector<api::LeaseId> UnknownLeases() const;
-  /// All keys were added, as they are at this revision.
+  /// Marks the keys as complete. `revision` is the revision at which they were read.
   [[nodiscard]] Status EndKeys(Revision revision);
-  /// Does a bounded amount of work. Requires: EndKeys was called, and the last piece has not come.
+  /// Does bounded work and returns the next chunk. Call it after EndKeys, until `is_last`.
   [[nodiscard]] Result<Piece> Next();
 
  private:
-  /// Where the record of a key is in the scratch file.
+  /// The location of a key's record in the scratch file.
   struct Place {
     Revision revision = 0;
     std::uint64_t offset = 0;
@@ -59,28 +60,27 @@ class SnapshotFile {
   };
   struct Run {
     bolt::Extent extent = {};
-    std::uint64_t read = 0;         // bytes of the extent
-    std::vector<Place> ahead = {};  // read and not yet merged; the next one is at the back
+    std::uint64_t read = 0;
+    std::vector<Place> ahead = {};  // Read but not merged yet; the next is at the back.
   };
 
   Status EndRun();
-  /// Begins the merge, for a writer with this meta.
+  /// Starts a merge pass, with a new writer for `meta`.
   Status Rewind(const bolt::Meta& meta);
-  /// Puts the next place of the run into heads_, if it has one.
+  /// Moves the run's next location, if any, into heads_.
   Status Advance(std::size_t run);
   Status WriteKey();
-  /// Writes what follows the last key.
   void WriteRest();
   Piece TakePiece();
 
   system::ScratchFile scratch_;
   const std::size_t run_keys_;
-  std::map<api::LeaseId, std::uint32_t> leases_;  // to their seconds; 0: not known
+  std::map<api::LeaseId, std::uint32_t> leases_;  // TTLs in seconds; 0 if unknown.
   std::vector<Place> open_run_;
   std::vector<Run> runs_;
   Revision revision_ = 0;
-  // Of one merge.
-  std::set<std::pair<Place, std::size_t>> heads_;  // each with the number of its run
+  // The state of one merge pass.
+  std::set<std::pair<Place, std::size_t>> heads_;  // Each with the index of its run.
   std::optional<bolt::FileWriter> writer_;
   bolt::RecordKey last_key_;
   std::optional<bolt::Meta> finished_;

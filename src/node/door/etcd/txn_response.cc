@@ -11,16 +11,16 @@ namespace {
 using etcdserverpb::ResponseOp;
 using etcdserverpb::TxnResponse;
 
-/// Opens the response to an operation, within that of its transaction.
+/// Begins the response to an operation, nested in the response to its transaction.
 void OpenResult(const ops::Piece& piece, int field_number, Outline* outline) {
-  while (outline->depth() > 2 * piece.depth) {  // Each result is a message within a ResponseOp.
+  while (outline->depth() > 2 * piece.depth) {  // Each result is nested in a ResponseOp.
     outline->Close();
   }
   outline->Open(TxnResponse::kResponsesFieldNumber);
   outline->Open(field_number);
 }
 
-/// The message that takes the output of a range, put or delete.
+/// Returns the message that receives the output of a range, put or delete.
 template <typename Response>
 Response* ResultOf(const ops::Piece& piece, int field_number, Outline* outline) {
   if (outline->type() != Response::descriptor()) {
@@ -37,7 +37,7 @@ void AddResult(const ops::Piece& piece, std::vector<api::Entry>* entries, Outlin
   if (std::holds_alternative<api::Transaction>(*piece.operation)) {
     OpenResult(piece, ResponseOp::kResponseTxnFieldNumber, outline);
     auto* const within = outline->Piece<TxnResponse>();
-    within->mutable_header();  // empty, as etcd's is
+    within->mutable_header();  // Present but empty, as in etcd.
     within->set_succeeded(piece.count != 0);
     return;
   }

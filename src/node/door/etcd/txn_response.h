@@ -8,7 +8,7 @@
 
 namespace cairn::door::etcd {
 
-/// Adds an output of ops::Transact to the outline of a TxnResponse. It takes the entries.
+/// Adds an output of ops::Transact to a TxnResponse, moving from `entries`.
 void AddResult(const ops::Piece& piece, std::vector<api::Entry>* entries, Outline* outline);
 
 }  // namespace cairn::door::etcd

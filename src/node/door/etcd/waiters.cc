@@ -5,7 +5,7 @@
 namespace cairn::door::etcd {
 namespace {
 
-// Half of the streams of a connection, and an eighth of the server's memory for requests.
+// Half of a connection's streams, and an eighth of the server's request memory.
 constexpr std::size_t kMostWaitersOfAConnection = 500;
 constexpr std::size_t kMostBytesOfWaiters = std::size_t{8} << 20;
 

@@ -1,7 +1,7 @@
 #pragma once
-// The calls of a port that wait for a lock or follow an election. They may last for days, so they get only a
-// part of the port's connections, streams and memory, and each client gets a share of that.
-// It belongs to the thread of the port.
+// LockWaiters tracks the calls that wait for a lock or observe an election. Such calls may last for
+// days, so they get only part of the port's connections, streams and memory, and each client gets a
+// share of that part. Use it only on the port's thread.
 
 #include <cstddef>
 #include <functional>
@@ -17,19 +17,19 @@ namespace cairn::door::etcd {
 
 class Waiters {
  public:
-  /// What it stands for lasts until its last copy is destroyed. It must not outlive the waiters.
+  /// Holds a resource until the last copy is destroyed. It must not outlive the LockWaiters.
   using Handle = std::shared_ptr<void>;
-  /// Takes each output and the end. It must not destroy the handle.
+  /// Called for each output of the op and at its end. It must not destroy the handle.
   using Then = std::function<void(const ops::Queue& op)>;
 
   explicit Waiters(std::size_t most);
   Waiters(const Waiters&) = delete;
   Waiters& operator=(const Waiters&) = delete;
 
-  /// A seat for a call whose request has so many bytes. Null: there is none.
+  /// Reserves capacity for a call with a request of size `bytes`. Returns null if there is none.
   [[nodiscard]] Handle Seat(const CallerPtr& caller, const void* connection, std::size_t bytes);
-  /// Runs an op for the candidacy. If the handle is destroyed before its end, `then` is no longer called,
-  /// and the op keeps the seat until it has left the queue.
+  /// Starts an op that waits in the queue. If the returned handle is destroyed before the op ends,
+  /// `callback` is no longer called, and the op keeps `reservation` until it has left the queue.
   [[nodiscard]] Handle Enter(Handle seat, Runner* runner, const CallerPtr& caller,
                              ops::Candidacy candidacy, Then then);
 
@@ -38,7 +38,7 @@ class Waiters {
     Queued(Runner* runner, const CallerPtr& caller, ops::Candidacy candidacy);
 
     Handle seat;
-    Then then;  // null: it leaves
+    Then then;  // Null while the op is leaving the queue.
     ops::Queue op;
     Task task;
   };

@@ -50,7 +50,7 @@ Watch::Watch(Runner* runner, const Channel::Context& context, const WatchCreateR
       task(runner, context.caller, context.connection) {}
 
 void Watch::HurryTo(Revision barrier) {
-  // The node knows how far an open call has come, whereas a new one must search the blocks since.
+  // The node knows how far an open call has got, whereas a new call must search the blocks again.
   if (!task.Hurry(barrier)) {
     op.Hurry();
     task.Resume();

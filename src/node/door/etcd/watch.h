@@ -1,6 +1,6 @@
 #pragma once
-// One watch of etcd's API: its op, and the translation of the op's changes into events. The stream that
-// it belongs to (watch_stream.h) decides when it runs and what is sent.
+// Watch holds the op of one etcd watch, and converts the op's changes into events. Its stream
+// (watch_stream.h) decides when it runs and what is sent.
 
 #include <cstddef>
 #include <cstdint>
@@ -14,29 +14,29 @@
 
 namespace cairn::door::etcd {
 
-/// Translates a request that arrives when the store is at `now`. Returns why no watch can be created, or
-/// an empty text.
+/// Converts a request that arrives when the store is at revision `now`. Returns the reason why the
+/// watch can't be created, or an empty string on success.
 [[nodiscard]] std::string Translate(const etcdserverpb::WatchCreateRequest& request, Revision now,
                                     ops::WatchQuery* query);
 
 struct Watch {
   enum class State : std::uint8_t {
-    kAsking,   ///< The op runs.
-    kPausing,  ///< For its pace (pace.h).
-    kResting,  ///< Until the stream has reported progress.
-    kStalled,  ///< Until the client has room.
+    kAsking,
+    kPausing,  ///< Waits for the pacer (watch_pacer.h).
+    kResting,  ///< Waits until the stream has reported progress.
+    kStalled,  ///< Waits until the client has capacity.
   };
 
-  /// The query is that of Translate.
+  /// `query` comes from ToWatchQuery.
   Watch(Runner* runner, const Channel::Context& context,
         const etcdserverpb::WatchCreateRequest& request, const ops::WatchQuery& query);
 
-  /// Consumes the op's output, and returns the events up to revision `last` that pass the filters. As in
-  /// etcd, an event has no previous value from below the revision `compacted`.
+  /// Consumes the op's output, and returns the events up to revision `last` that pass the filters.
+  /// As in etcd, an event has no previous value from before revision `compacted`.
   [[nodiscard]] etcdserverpb::WatchResponse TakeEvents(Revision last, Revision compacted);
-  /// Whether the output is the beginning of a revision that takes several outputs, and nothing else.
+  /// Returns whether the output holds only the start of a revision that takes several outputs.
   [[nodiscard]] bool BeginsLargeRevision();
-  /// Makes the running op report that it has reached the revision, without a wait for changes.
+  /// Makes the running op report that it has reached `barrier`, without waiting for changes.
   void HurryTo(Revision barrier);
 
   const std::int64_t id;
@@ -47,8 +47,8 @@ struct Watch {
 
   Revision revision;  ///< All events up to this revision were sent.
   State state = State::kAsking;
-  bool is_behind = false;  ///< It has not reached the barrier of its stream.
-  std::size_t grant = 0;   ///< The stream has reserved so many bytes for the next message.
+  bool is_behind = false;  ///< The watch has not reached its stream's barrier.
+  std::size_t grant = 0;   ///< Capacity that the stream has reserved for the next message.
   Micros last_message = net::http::Loop::now();
   ops::Watch op;
   Task task;

@@ -13,18 +13,18 @@ using net::http::Loop;
 
 // A larger message needs a reservation.
 constexpr std::size_t kSmallMessageBytes = 64 * 1024;
-// So much is written before the client must have read it.
+// After writing this much, the stream waits for the client to read.
 constexpr std::size_t kBatchBytes = 256 * 1024;
-// One read: its last change may exceed the bound by a value and a previous value.
+// The last change of a read may exceed the read's limit by a value and a previous value.
 constexpr std::size_t kOneReadBytes = engine::kLargePartBytes + 2 * kMaxValueBytes;
-// While a watch catches up, the barrier moves on this often, so that the others get their events.
+// While a watch catches up, the barrier advances this often, so that other watches get events.
 constexpr Micros kBarrierTime = kSecond;
-// A request for progress that waits for the store polls it at doubling intervals, up to kBarrierTime.
+// A progress request that waits for the store polls at doubling intervals, up to kBarrierInterval.
 constexpr Micros kFirstPoll = 1'000;
-// An idle watch asks the node again this often, unless it must notice a lost leader or report progress.
+// How often an idle watch polls the node, unless it must detect a lost leader or report progress.
 constexpr std::uint32_t kIdleWaitMs = 10'000;
 
-/// Go's client gives up on "no leader". After any other text it resumes its watches.
+/// The Go client gives up on "no leader", but resumes its watches after any other message.
 Refusal ResumableFailure() { return Refuse(GrpcCode::kUnavailable, "the node does not answer"); }
 
 }  // namespace
@@ -63,7 +63,7 @@ void WatchStream::Send(Id id, Revision revision, Response* message) {
   written_ += message->ByteSizeLong();
   channel_->Send(*message);
   if (message->canceled() && channel_->context().is_gateway) {
-    End({});  // It has one watch.
+    End({});  // A gateway call has only one watch.
   }
 }
 
@@ -89,7 +89,7 @@ void WatchStream::Advance() {
       wanted += next->bytes;
     }
   }
-  // A new wait also returns a reservation that was not used.
+  // A new wait also releases an unused reservation.
   if (wanted > 0 || written_ > 0 || yields_ || (reserves_ && granted_ == 0 && !large_)) {
     awaits_room_ = true;
     channel_->AwaitRoom(wanted, [this, wanted] { UseRoom(wanted); });
@@ -151,7 +151,7 @@ void WatchStream::Serve(const Incoming& incoming) {
     Create(request.mutable_create_request(),
            announced != nullptr ? announced->call.part().revision : StoreRevision());
   } else if (request.has_progress_request()) {
-    yields_ = true;  // A barrier takes a look at every watch.
+    yields_ = true;  // Setting a barrier visits every watch.
     asked_again_ = barrier_.has_value();
     if (!barrier_) {
       SetBarrier();
@@ -185,7 +185,7 @@ void WatchStream::Create(etcdserverpb::WatchCreateRequest* request, Revision now
   if (message.cancel_reason().empty() &&
       !port_->bridge().Allows(channel_->context().caller,
                               api::RangeCall{.from = query.from, .to = query.to})) {
-    // etcd's clients compare this text.
+    // etcd's clients compare this message.
     message.set_cancel_reason(
         "rpc error: code = PermissionDenied desc = etcdserver: permission denied");
   }
@@ -277,14 +277,14 @@ void WatchStream::TakeFailure(Watch* watch, std::size_t grant) {
   if (code == Code::kCompacted) {
     message.set_compact_revision(static_cast<std::int64_t>(watch->op.compacted()));
   } else if (code == Code::kDenied && !channel_->context().is_gateway) {
-    message.set_cancel_reason(refusal.text);  // The client's other watches go on.
+    message.set_cancel_reason(refusal.text);  // The client's other watches continue.
   } else if (code == Code::kUnavailable) {
     return End(ResumableFailure());
   } else {
     return End(refusal);
   }
   if (large_ && large_->watch == watch) {
-    End(refusal);  // Its message is incomplete.
+    End(refusal);  // The message in progress can't be completed.
   } else if (const std::size_t bytes = message.ByteSizeLong() + 1; MaySend(bytes, grant)) {
     Remove(watch, 0, &message);
   } else {
@@ -407,7 +407,7 @@ bool WatchStream::MaySend(std::size_t bytes, std::size_t grant) const {
 
 void WatchStream::Stall(Watch* watch, std::size_t bytes) {
   watch->state = Watch::State::kStalled;
-  // More changes may have arrived when it reads again.
+  // Ask for more, because further changes may arrive before the watch reads again.
   stalled_.push_back({watch->id, bytes + std::min(2 * bytes, engine::kLargePartBytes)});
 }
 

@@ -12,7 +12,7 @@ inline constexpr std::size_t kMostWatchesOfAPort = 20'000;
 
 struct Watches {
   Pace pace = {};
-  engine::Budget budget = engine::Budget(kMostWatchesOfAPort);  ///< For the watches of all streams.
+  engine::Budget budget = engine::Budget(kMostWatchesOfAPort);  ///< Limits the number of watches.
 };
 
 }  // namespace cairn::door::etcd

@@ -16,12 +16,12 @@
 namespace cairn::door::etcd {
 namespace {
 
-/// What the lists of one transaction share, wherever they stand.
+/// State that is shared while a transaction and its nested transactions are translated.
 struct Translation {
-  /// Comparisons and operations that may still come. Each of the three outermost lists has its own limit.
+  /// Comparisons and operations still allowed. Each of the three top-level lists has its own limit.
   int left = 3 * static_cast<int>(kMaxTxnOperations);
-  std::vector<ops::Shape> shapes = {};  ///< Of the ranges so far.
-  bool are_serializable = true;         ///< All ranges so far.
+  std::vector<ops::Shape> shapes = {};  ///< One for each range so far.
+  bool are_serializable = true;         ///< Whether all ranges so far are serializable.
 };
 
 Refusal Invalid(const std::string& why) { return Refuse(GrpcCode::kInvalidArgument, why); }
@@ -61,7 +61,7 @@ Refusal TranslateCompare(const etcdserverpb::Compare& from, api::Compare* to) {
       number = from.version();
   }
   if (number < 0) {
-    // Every number of a key is greater, and none is equal to this one as an unsigned number.
+    // A key's number is always above a negative operand, and never equals it as an unsigned value.
     const bool holds = to->relation == Relation::kGreater || to->relation == Relation::kNotEqual;
     to->relation = holds ? Relation::kNotEqual : Relation::kEqual;
   }
@@ -147,8 +147,8 @@ Refusal TranslateLists(const etcdserverpb::TxnRequest& from, Translation* all,
   return {};
 }
 
-/// Whether it returns entries only if its comparisons fail, and then only gets single keys. So if the read of
-/// their values fails, the transaction has changed nothing.
+/// Returns whether the transaction returns entries only when its comparisons fail, and then only
+/// reads single keys. If reading those values fails, such a transaction has changed nothing.
 bool IsCompareAndSwap(const api::Transaction& transaction) {
   const auto may_return_entries = [](const api::TxnOperation& operation) {
     return api::ReturnsEntries(operation) || std::holds_alternative<api::Transaction>(operation);
@@ -186,7 +186,8 @@ Refusal Serve(Job* job, const etcdserverpb::TxnRequest& request,
   if (std::ranges::any_of(all.shapes, NeedsPlace)) {
     places = &job->port().sorts;
   }
-  // Each update of Kubernetes gets its key if the comparison fails, which is rare. It need not wait for a place.
+  // Every Kubernetes update reads its key if the comparison fails. That is rare, so the update need
+  // not wait for a permit.
   const bool defers_values = places == &job->port().results && !is_read &&
                              !places->HasRoom(job->caller().get(), job->context().connection) &&
                              IsCompareAndSwap(transaction);

@@ -1,5 +1,5 @@
 #pragma once
-// Puts, deletes and transactions of etcd's API. They refuse what etcd refuses.
+// Serves etcd's Put, DeleteRange and Txn, and rejects the same requests that etcd rejects.
 
 #include "node/door/etcd/job.h"
 #include "node/door/etcd/refusal.h"
@@ -9,7 +9,7 @@ namespace cairn::door::etcd {
 
 Refusal Serve(Job* job, const etcdserverpb::TxnRequest& request,
               etcdserverpb::TxnResponse* response);
-/// Takes the key and the value out of the request.
+/// May move the key and the value out of the request.
 Refusal Serve(Job* job, etcdserverpb::PutRequest& request, etcdserverpb::PutResponse* response);
 Refusal Serve(Job* job, const etcdserverpb::DeleteRangeRequest& request,
               etcdserverpb::DeleteRangeResponse* response);
