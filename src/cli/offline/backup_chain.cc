@@ -86,13 +86,12 @@ Result<std::vector<BlockPtr>> BackupChain::Next() {
 }
 
 Status BackupChain::CopyHeads(const std::string& directory, Slot tip) const {
-  Status status;
   for (const backup::KeptHead& head : heads_) {
-    if (status.ok() && head.size <= tip + 1) {
-      status = storage::PutHead(directory, head.size, head.note);
+    if (head.size <= tip + 1) {
+      CAIRN_RETURN_IF_ERROR(storage::PutHead(directory, head.size, head.note));
     }
   }
-  return status;
+  return Status::Ok();
 }
 
 }  // namespace cairn::offline

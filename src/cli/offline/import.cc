@@ -29,15 +29,14 @@ class ImportRun {
       : source_(source), options_(options), blocks_{chain::MakeGenesis(options.cluster)} {}
 
   Status Fill(const std::string& place, const std::string& partial) {
-    Status status = Sort();
+    const Status sorted = Sort();
     wall_ = options_.wall();
-    status = status.ok() ? ChooseRevision() : status;
-    status = status.ok() ? CheckRoom(made_.counts.bytes, options_.cluster.nodes.size(), partial)
-                         : status;
+    CAIRN_RETURN_IF_ERROR(sorted);
+    CAIRN_RETURN_IF_ERROR(ChooseRevision());
+    CAIRN_RETURN_IF_ERROR(CheckRoom(made_.counts.bytes, options_.cluster.nodes.size(), partial));
     NewDirectories directories(blocks_.front(), options_.cluster, options_.cluster.nodes, partial);
-    status = status.ok() ? directories.Make() : status;
-    status = status.ok() ? MakeBase(&directories) : status;
-    CAIRN_RETURN_IF_ERROR(status);
+    CAIRN_RETURN_IF_ERROR(directories.Make());
+    CAIRN_RETURN_IF_ERROR(MakeBase(&directories));
     Close(&directories);
     for (const auto& [node, signer] : directories.nodes()) {
       made_.directories.push_back({node, signer.incarnation, place + "/" + DirectoryName(node)});

@@ -34,11 +34,11 @@ std::vector<Member> KeepLearners(const std::vector<Member>& nodes, const Members
 /// Moves the base, if any, from `staged` into the data directory, and removes `staged`.
 Result<OldChain::Base> Unstage(const OldChain::Base& file, const std::string& staged,
                                const std::string& directory) {
-  Status status = file == nullptr ? Status::Ok()
-                                  : storage::MoveDurably(storage::CheckpointFolder(staged),
-                                                         storage::CheckpointFolder(directory));
-  status = status.ok() ? storage::DeleteTree(staged) : status;
-  CAIRN_RETURN_IF_ERROR(status);
+  if (file != nullptr) {
+    CAIRN_RETURN_IF_ERROR(storage::MoveDurably(storage::CheckpointFolder(staged),
+                                               storage::CheckpointFolder(directory)));
+  }
+  CAIRN_RETURN_IF_ERROR(storage::DeleteTree(staged));
   if (file == nullptr) {
     return file;
   }
@@ -110,12 +110,11 @@ class ChainCopy {
 
   Status Begin(const OldChain::Base& file) {
     base_ = file->index();
-    Status status = CheckRoom(base_->file_bytes(), directories_->nodes().size(), partial_);
+    CAIRN_RETURN_IF_ERROR(CheckRoom(base_->file_bytes(), directories_->nodes().size(), partial_));
     const auto progress = [this](std::uint64_t done, std::uint64_t all) {
       options_.base_progress(all + done, 2 * all);
     };
-    status = status.ok() ? directories_->SetBase(file, progress) : status;
-    CAIRN_RETURN_IF_ERROR(status);
+    CAIRN_RETURN_IF_ERROR(directories_->SetBase(file, progress));
     for (const BlockPtr& block : directories_->base().blocks()) {
       NoteList(*block);
       kept_ = read_ = block;
@@ -292,19 +291,18 @@ Result<NewCluster> Fill(OldChain* old, const RebuildOptions& options, const std:
   const auto progress = [&options](std::uint64_t done, std::uint64_t all) {
     options.base_progress(done, 2 * all);
   };
-  Status status = CheckRoom(keeps_all ? old->bytes() : 0, options.nodes.size(), partial);
-  status = status.ok() ? storage::MakeDirectories(staged) : status;
-  const Result<OldChain::Base> file = status.ok() ? old->Open(staged, progress) : status;
-  const Result<chain::GenesisParameters> parameters =
-      file.ok() ? chain::ReadGenesis(*old->genesis()) : file.status();
+  CAIRN_RETURN_IF_ERROR(CheckRoom(keeps_all ? old->bytes() : 0, options.nodes.size(), partial));
+  CAIRN_RETURN_IF_ERROR(storage::MakeDirectories(staged));
+  const Result<OldChain::Base> file = old->Open(staged, progress);
+  CAIRN_RETURN_IF_ERROR(file.status());
+  const Result<chain::GenesisParameters> parameters = chain::ReadGenesis(*old->genesis());
   CAIRN_RETURN_IF_ERROR(parameters.status());
   NewDirectories directories(old->genesis(), parameters.value(), IdsOfNodes(options.nodes),
                              partial);
-  status = directories.Make();
-  const Result<OldChain::Base> base =
-      status.ok() ? Unstage(file.value(), staged, directories.first()) : status;
-  Result<NewCluster> copied =
-      base.ok() ? ChainCopy(old, options, &directories, partial).Run(base.value()) : base.status();
+  CAIRN_RETURN_IF_ERROR(directories.Make());
+  const Result<OldChain::Base> base = Unstage(file.value(), staged, directories.first());
+  CAIRN_RETURN_IF_ERROR(base.status());
+  Result<NewCluster> copied = ChainCopy(old, options, &directories, partial).Run(base.value());
   CAIRN_RETURN_IF_ERROR(copied.status());
   NewCluster made = std::move(copied).value();
   for (NewDirectory& directory : made.directories) {

@@ -67,9 +67,8 @@ Status NewDirectories::Make() {
     nodes_[node] = {directory->identity().incarnation, chain::PublicHalf(seed.value())};
     directories_.push_back(std::move(directory).value());
   }
-  Status status = storage::ReplaceFile(place_ + "/" + storage::kUnfinishedMark, "");
-  status = status.ok() ? OpenLedgers() : status;
-  CAIRN_RETURN_IF_ERROR(status);
+  CAIRN_RETURN_IF_ERROR(storage::ReplaceFile(place_ + "/" + storage::kUnfinishedMark, ""));
+  CAIRN_RETURN_IF_ERROR(OpenLedgers());
   auto state = storage::State::Open(first(), {.writes_tallies = true});
   CAIRN_RETURN_IF_ERROR(state.status());
   state_ = std::move(state).value();
@@ -87,21 +86,20 @@ Status NewDirectories::SetBase(
   std::uint64_t done = 0;
   const auto count = [&](std::size_t bytes) { progress(done = std::min(all, done + bytes), all); };
   machine_.reset();
-  Status status = base_->Set(file);
-  if (status.ok() && base_->blocks().front()->hash != genesis_->hash) {
-    status = Status::Integrity("the checkpoint at slot " + std::to_string(index->slot()) +
-                               " is of another cluster");
+  CAIRN_RETURN_IF_ERROR(base_->Set(file));
+  if (base_->blocks().front()->hash != genesis_->hash) {
+    return Status::Integrity("the checkpoint at slot " + std::to_string(index->slot()) +
+                             " is of another cluster");
   }
   const auto part = [&](std::size_t number) {
     count(index->LengthOf(number));
     return file->reader().ReadPart(number);
   };
   for (const storage::DataDirectory& directory : std::span(directories_).subspan(1)) {
-    status = status.ok() ? StoreCheckpoint(directory.path(), index, part).status() : status;
+    CAIRN_RETURN_IF_ERROR(StoreCheckpoint(directory.path(), index, part).status());
   }
-  status = status.ok() ? state_->LoadBase(file->reader(), count) : status;
-  status = status.ok() ? CheckStateOfBase(*state_, *base_->blocks().back()) : status;
-  CAIRN_RETURN_IF_ERROR(status);
+  CAIRN_RETURN_IF_ERROR(state_->LoadBase(file->reader(), count));
+  CAIRN_RETURN_IF_ERROR(CheckStateOfBase(*state_, *base_->blocks().back()));
   machine_ = std::make_unique<kv::StateMachine>(state_.get(), parameters_.max_sessions);
   replica::LedgerWrite write = WriteOf({}, index->slot());
   write.base = {base_->blocks().back(), index->digest(), index->version()};
@@ -162,12 +160,11 @@ void NewDirectories::Close(const BlockPtr& closing) {
 
 Status NewDirectories::FinishLedgers() {
   ledgers_.clear();
-  Status status;
   for (const storage::DataDirectory& directory : directories_) {
-    status = status.ok() ? OpenLedgerOf(directory, genesis_, true).status() : status;
-    status = status.ok() ? storage::SyncFiles(directory.Sub("ledger")) : status;
+    CAIRN_RETURN_IF_ERROR(OpenLedgerOf(directory, genesis_, true).status());
+    CAIRN_RETURN_IF_ERROR(storage::SyncFiles(directory.Sub("ledger")));
   }
-  return status;
+  return Status::Ok();
 }
 
 Status NewDirectories::Finish(const std::function<Status(const std::string& directory)>& add) {
@@ -183,12 +180,12 @@ Status NewDirectories::Finish(const std::function<Status(const std::string& dire
     status = status.ok() ? storage::SyncFiles(directory.Sub("state")) : status;
   }
   const Status ledgers = checked.get();
-  status = status.ok() ? ledgers : status;
+  CAIRN_RETURN_IF_ERROR(status.ok() ? ledgers : status);
   for (const storage::DataDirectory& directory : directories_) {
-    status = status.ok() && add ? add(directory.path()) : status;
-    status = status.ok() ? storage::SyncDirectory(directory.path()) : status;
+    CAIRN_RETURN_IF_ERROR(add ? add(directory.path()) : Status::Ok());
+    CAIRN_RETURN_IF_ERROR(storage::SyncDirectory(directory.path()));
   }
-  return status.ok() ? storage::SyncDirectory(place_) : status;
+  return storage::SyncDirectory(place_);
 }
 
 }  // namespace cairn::offline

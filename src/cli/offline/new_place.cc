@@ -77,11 +77,10 @@ Status ClearPartial(const std::string& partial) {
           partial, name));
     }
   }
-  Status status;
   for (const std::string& name : names.value()) {  // The mark sorts last, so it is deleted last.
-    status = status.ok() ? storage::DeleteTree(fmt::format("{}/{}", partial, name)) : status;
+    CAIRN_RETURN_IF_ERROR(storage::DeleteTree(fmt::format("{}/{}", partial, name)));
   }
-  return status;
+  return Status::Ok();
 }
 
 }  // namespace
@@ -117,11 +116,11 @@ Status MakePlace(const std::string& out, const FillPlace& fill) {
   const bool exists = IsEmptyPlace(place);
   const std::string partial =
       exists ? place + "/" + kInnerPartial : place + storage::kUnfinishedEnding;
-  Status status = CheckFree(place);
-  const Result<storage::FileDescriptor> lock = status.ok() ? TakePartial(partial) : status;
-  status = lock.ok() ? ClearPartial(partial) : lock.status();
-  CAIRN_RETURN_IF_ERROR(status);
-  status = fill(place, partial);
+  CAIRN_RETURN_IF_ERROR(CheckFree(place));
+  const Result<storage::FileDescriptor> lock = TakePartial(partial);
+  CAIRN_RETURN_IF_ERROR(lock.status());
+  CAIRN_RETURN_IF_ERROR(ClearPartial(partial));
+  Status status = fill(place, partial);
   status = status.ok() ? CheckFree(place) : status;
   if (status.ok()) {
     status = exists ? MoveNodesUp(partial, place) : storage::MoveDurably(partial, place);

@@ -231,11 +231,10 @@ Result<BlockPtr> SurvivorChain::Above(const Block& below) const {
 }
 
 Status SurvivorChain::CopyHeads(const std::string& directory, Slot tip) const {
-  Status status;
   for (const Survivor& survivor : survivors_.all) {
-    status = status.ok() ? storage::CopyHeads(survivor.path(), directory) : status;
+    CAIRN_RETURN_IF_ERROR(storage::CopyHeads(survivor.path(), directory));
   }
-  return status.ok() ? DropHeadsAbove(directory, tip) : status;
+  return DropHeadsAbove(directory, tip);
 }
 
 }  // namespace cairn::offline

@@ -8,18 +8,22 @@
 #include <utility>
 
 #include "base/common/retention.h"
+#include "base/common/return_if_error.h"
 #include "base/text/json.h"
 #include "base/text/plural.h"
 #include "cli/offline/scratch_state.h"
-#include "cli/offline/verify_files.h"
 #include "cli/offline/verify_history.h"
 #include "cli/offline/verify_state.h"
 #include "core/chain/block_format.h"
 #include "core/checkpoint/contents.h"
 #include "storage/directory/base.h"
 #include "storage/directory/data_directory.h"
+#include "storage/directory/signing_seed.h"
+#include "storage/files/files.h"
 #include "storage/ledger/block_stream.h"
 #include "storage/ledger/ledger.h"
+#include "storage/ledger/ledger_fragments.h"
+#include "storage/ledger/salvage_mark.h"
 #include "storage/migration/placed_values.h"
 #include "storage/state/state.h"
 
@@ -184,6 +188,41 @@ Status HolesText(const storage::DataDirectory& directory, const std::vector<repl
       fmt::format("blocks are missing in {}: {} {} {} fetched again from the other nodes as soon "
                   "as this node rejoins them; all other blocks verify",
                   directory.Sub("ledger"), one ? "slot" : "slots", slots, one ? "is" : "are"));
+}
+
+/// Opens state/ or versions/ read-only, and verifies its checksums. Returns kNotFound if it does
+/// not exist, and kIntegrity if it is damaged.
+Result<std::unique_ptr<storage::State>> OpenDerived(const storage::DataDirectory& directory,
+                                                    const std::string& name) {
+  auto table = storage::State::Open(directory.path(), {.read_only = true, .name = name});
+  if (table.status().code() == Code::kNotFound) {
+    const auto tables = storage::ListFiles(directory.Sub(name), ".sst");
+    if (tables.ok() && !tables->empty()) {
+      return Status::Integrity(
+          "the file " + directory.Sub(name) +
+          "/CURRENT is missing. Move its directory away and start the node, which "
+          "rebuilds it from the chain.");
+    }
+  }
+  const Status verified = table.ok() ? table.value()->VerifyFiles() : table.status();
+  return verified.ok() ? std::move(table) : verified;
+}
+
+/// Returns kIntegrity for a damaged signing key, versions/ or ledger table, or a pending salvage.
+Status VerifyOtherFiles(const storage::DataDirectory& directory) {
+  CAIRN_RETURN_IF_ERROR(storage::CheckSigningSeed(directory));
+  CAIRN_RETURN_IF_ERROR(storage::VerifyTables(directory.Sub("ledger")));
+  if (Status index = OpenDerived(directory, "versions").status();
+      !index.ok() && index.code() != Code::kNotFound) {
+    return index;
+  }
+  const std::string path = directory.Sub(storage::kSalvageMark);
+  const auto mark = storage::ReadSmallFile(path, storage::kMaxSalvageReasonBytes);
+  if (mark.ok()) {
+    return Status::Integrity("its node has found damage, which " + path +
+                             " names. Start the node, which salvages its ledger.");
+  }
+  return mark.status().code() == Code::kNotFound ? Status::Ok() : mark.status();
 }
 
 /// The stored state, and the replay to compare it with, if a replay is possible.

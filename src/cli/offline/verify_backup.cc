@@ -64,13 +64,11 @@ class BackupReplay {
       progress_->Show(done = std::min(all, done + bytes), all,
                       [] { return "loading the checkpoint"; });
     };
-    Status status = scratch_ ? scratch_->state()->LoadBase(base.file, show)
-                             : checkpoint::LoadTable(base.file, &memory_);
-    status = status.ok() ? CheckStateOfBase(*table(), *base.blocks.back()) : status;
-    if (status.ok()) {
-      Apply(*base.blocks.front());
-    }
-    return status;
+    CAIRN_RETURN_IF_ERROR(scratch_ ? scratch_->state()->LoadBase(base.file, show)
+                                   : checkpoint::LoadTable(base.file, &memory_));
+    CAIRN_RETURN_IF_ERROR(CheckStateOfBase(*table(), *base.blocks.back()));
+    Apply(*base.blocks.front());
+    return Status::Ok();
   }
 
   /// The first call must pass block 0, even if there is a base.

@@ -234,15 +234,15 @@ using IndexOfProof = std::map<const chain::Proven*, std::size_t>;
 
 Status CheckGroup(const ProveWords& words, const chain::ProofGroup& group,
                   const std::vector<NamedProof>& files, const IndexOfProof& index) {
-  Status status = group.status;
+  CAIRN_RETURN_IF_ERROR(group.status);
   for (const chain::Proven* part : group.LastProof()) {
-    status = status.ok() && words.max_age ? CheckAge(*words.max_age, *part) : status;
+    CAIRN_RETURN_IF_ERROR(words.max_age ? CheckAge(*words.max_age, *part) : Status::Ok());
   }
   for (const chain::Proven* part : group.parts) {
-    status = status.ok() ? CheckFileDemands(words, files[index.at(part)].file.value()) : status;
+    CAIRN_RETURN_IF_ERROR(CheckFileDemands(words, files[index.at(part)].file.value()));
   }
-  status = status.ok() ? chain::CheckDemands(words.demands, group) : status;
-  return status.ok() ? CheckRequest(words, PartWithKey(group, words.key.value_or(""))) : status;
+  CAIRN_RETURN_IF_ERROR(chain::CheckDemands(words.demands, group));
+  return CheckRequest(words, PartWithKey(group, words.key.value_or("")));
 }
 
 /// Returns the name of the group's first file, or those of all files of an audit.

@@ -1,5 +1,3 @@
-#include "cli/offline/verify_files.h"
-
 #include <gtest/gtest.h>
 
 #include "cli/offline/verify.h"
