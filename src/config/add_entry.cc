@@ -167,17 +167,19 @@ Status WriteNodeEntry(const std::string& cluster_file, const NodeAddress& node,
                       const std::string& cluster_key) {
   const system::FileDescriptor lock = LockClusterFile(cluster_file);
   const Result<Cluster> file = LoadClusterToGiveKeys(cluster_file);
+  CAIRN_RETURN_IF_ERROR(file.status());
   ClusterEditor editor;
-  Status status = file.ok() ? editor.Open(file->path) : file.status();
-  status = status.ok() ? editor.SetInCluster("key", cluster_key) : status;
-  CAIRN_RETURN_IF_ERROR(status);
+  CAIRN_RETURN_IF_ERROR(editor.Open(file->path));
+  CAIRN_RETURN_IF_ERROR(editor.SetInCluster("key", cluster_key));
   if (file->Find(node.id) == nullptr) {
     editor.Append(FormatNode(node, file.value()));
   } else {
-    status = editor.SetInNode(node.id, "host", node.host);
-    status = status.ok() && node.key ? editor.SetInNode(node.id, "key", node.key->Text()) : status;
+    CAIRN_RETURN_IF_ERROR(editor.SetInNode(node.id, "host", node.host));
+    if (node.key) {
+      CAIRN_RETURN_IF_ERROR(editor.SetInNode(node.id, "key", node.key->Text()));
+    }
   }
-  return status.ok() ? editor.Save() : status;
+  return editor.Save();
 }
 
 }  // namespace cairn::config

@@ -171,10 +171,8 @@ class Certifier {
     for (const NodeAddress& node : cluster_.nodes) {
       const std::string name = "node" + std::to_string(node.id);
       if (!node.tls.any()) {
-        Status status = editor_.SetInNode(node.id, "http_cert", "certs/" + name + ".pem");
-        status =
-            status.ok() ? editor_.SetInNode(node.id, "http_key", "certs/" + name + ".key") : status;
-        CAIRN_RETURN_IF_ERROR(status);
+        CAIRN_RETURN_IF_ERROR(editor_.SetInNode(node.id, "http_cert", "certs/" + name + ".pem"));
+        CAIRN_RETURN_IF_ERROR(editor_.SetInNode(node.id, "http_key", "certs/" + name + ".key"));
       } else if (!Means(node.tls.certificate, name + ".pem")) {
         given_.nodes[node.id] = {node.tls.certificate, node.tls.key,
                                  GivenCertificate::State::kForeign};

@@ -278,11 +278,10 @@ Status ApplyToMembers(const Block& block, std::size_t place, Members* members) {
   const bool recovers = std::ranges::any_of(
       earlier, [](const Request& each) { return each.client == 0 && each.op == Op::kRecover; });
   Members after{.all = std::move(record->all), .changed = block.slot()};
-  Status valid = CheckTable(*members, after, earlier);
-  if (valid.ok() && !recovers) {
-    valid = CheckStep(*members, after, record->previous);
+  CAIRN_RETURN_IF_ERROR(CheckTable(*members, after, earlier));
+  if (!recovers) {
+    CAIRN_RETURN_IF_ERROR(CheckStep(*members, after, record->previous));
   }
-  CAIRN_RETURN_IF_ERROR(valid);
   const bool other_voters = CountOtherVoters(*members, after) > 0;
   after.voters_changed = other_voters ? block.slot() : members->voters_changed;
   after.open = !recovers && (other_voters || (members->open && after.all != members->all));

@@ -52,8 +52,8 @@ Result<BlockPtr> ReadBlock(std::string_view encoded, std::shared_ptr<Block> spar
 
 Result<checkpoint::IndexPtr> ReadIndexOfBase(std::string_view bytes, const BaseName& name) {
   const Result<checkpoint::IndexPtr> index = checkpoint::ParseIndex(bytes);
-  const Status named = index.ok() ? index.value()->Expect(name.slot, name.digest) : index.status();
-  CAIRN_RETURN_IF_ERROR(named);
+  CAIRN_RETURN_IF_ERROR(index.status());
+  CAIRN_RETURN_IF_ERROR(index.value()->Expect(name.slot, name.digest));
   const ClusterVersion version = index.value()->version();
   return version <= kNewestVersion ? index : NewerVersionOfChain(version);
 }

@@ -12,7 +12,9 @@
 // The signature that covers a block comes at the end of its file. Do not trust anything derived
 // from the blocks until Next has returned End, even if you need only the first blocks.
 
+#include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <variant>
@@ -20,7 +22,7 @@
 
 #include "base/common/block.h"
 #include "core/chain/proof_check.h"
-#include "formats/backup/base_frames.h"
+#include "core/checkpoint/file_reader.h"
 #include "formats/backup/format.h"
 
 namespace cairn::backup {
@@ -35,6 +37,15 @@ struct Base {
 /// Blocks arrive in order, starting at slot 0 or after a base. Each kept head arrives once, and
 /// never before its newest block.
 using Item = std::variant<BlockPtr, KeptHead, Base, End>;
+
+/// Returns a verified part of a base. Must be called once for each part, in order.
+using NextPart = std::function<Result<std::string>(std::size_t number)>;
+/// Stores a checkpoint and returns a reader for it. Propagates the errors of `part`.
+using BaseStore = std::function<Result<checkpoint::FileReader>(const checkpoint::IndexPtr& index,
+                                                               const NextPart& part)>;
+/// A BaseStore that holds the whole checkpoint in memory.
+[[nodiscard]] Result<checkpoint::FileReader> StoreInMemory(const checkpoint::IndexPtr& index,
+                                                           const NextPart& part);
 
 struct SeriesOptions {
   BaseStore store = StoreInMemory;  ///< Stores the base of the first file.

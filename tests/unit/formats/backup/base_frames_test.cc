@@ -1,5 +1,3 @@
-#include "formats/backup/base_frames.h"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
