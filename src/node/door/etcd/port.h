@@ -16,10 +16,10 @@
 #include "core/engine/budget.h"
 #include "node/door/etcd/call_counts.h"
 #include "node/door/etcd/open_streams.h"
+#include "node/door/etcd/pace.h"
 #include "node/door/etcd/places.h"
 #include "node/door/etcd/refusal.h"
 #include "node/door/etcd/waiters.h"
-#include "node/door/etcd/watches.h"
 #include "node/door/task.h"
 #include "proto/etcd/etcd.pb.h"
 
@@ -29,6 +29,7 @@ namespace cairn::door::etcd {
 inline constexpr std::size_t kEtcdRequestBytes = std::size_t{1536} * 1024;
 /// Fits the largest transaction in base64, with its surrounding JSON.
 inline constexpr std::size_t kMostRequestBytes = (std::size_t{2048} + 64) * 1024;
+inline constexpr std::size_t kMostWatchesOfAPort = 20'000;
 
 struct Facts {
   NodeId self = 0;
@@ -49,6 +50,12 @@ struct Facts {
 
 /// Like PortState::MemberId, for the cluster with this genesis block hash.
 [[nodiscard]] std::uint64_t MemberIdIn(const Hash& cluster, NodeId node, Slot admitted);
+
+/// Shared by all watch streams of a port.
+struct Watches {
+  Pace pace = {};
+  engine::Budget budget = engine::Budget(kMostWatchesOfAPort);  ///< Limits the number of watches.
+};
 
 struct Port {
   Runner* runner = nullptr;
