@@ -19,7 +19,7 @@ struct ErrorReporter final : rocksdb::EventListener {
       return;  // The caller of the write reports these.
     }
     if (error->IsShutdownInProgress()) {
-      return;  // A close has cancelled a flush, whose data is still in the log.
+      return;  // A close cancelled a flush. The data is still in the log.
     }
     ++count;
     if (const auto write = log.load()) {

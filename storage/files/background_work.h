@@ -1,5 +1,5 @@
 #pragma once
-// RocksDB's background threads, which all databases of a process share, and their errors.
+// Sets up RocksDB's background threads, shared by all databases, and reports their errors.
 
 #include <cstdint>
 #include <string>
@@ -10,15 +10,16 @@ struct DBOptions;
 
 namespace cairn::storage {
 
-/// Sets the size of both pools, for flushes and for compactions. The threads start with the next
-/// database, so they inherit the signal mask of the thread that opens it.
+/// Sets the size of both the flush pool and the compaction pool. The threads start when the next
+/// database is opened, so they inherit the signal mask of the thread that opens it.
 void SetBackgroundPoolSize(int threads);
 
-/// Starts those threads, and makes the database count and log its failed flushes and compactions.
+/// Starts the pools, and makes the database count and log its failed flushes and compactions.
 void SetUpBackgroundWork(rocksdb::DBOptions* options);
-/// Whether the database with these options had such an error. RocksDB's own count includes postponed compactions.
+/// Returns true if a flush or compaction has failed in the database with these options. RocksDB's
+/// own error count also includes postponed compactions.
 [[nodiscard]] bool HasBackgroundError(const rocksdb::DBOptions& options);
-/// Sets the function that logs each such error, on the thread that met it. Null: none.
+/// Sets the function that logs background errors, or null for none. It runs on the failing thread.
 void SetBackgroundErrorLog(void (*log)(const std::string& message));
 [[nodiscard]] std::uint64_t BackgroundErrorCount();
 

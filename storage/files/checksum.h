@@ -1,19 +1,19 @@
 #pragma once
-// RocksDB's checksum of log records and large values, CRC-32C, by the processor's own instruction.
-// Debian builds RocksDB for every x86-64 processor, so that its own function does without and takes
-// several times as long: two fifths of the time of a node that serves values of 1 MB.
+// Replaces RocksDB's CRC-32C, its checksum of log records and large values, with a version that
+// uses the CPU's CRC instruction. Debian's RocksDB must run on every x86-64 CPU, so its software
+// version is several times slower: it takes 40% of the time of a node that serves 1 MB values.
 //
-// The linker (--wrap) redirects RocksDB's calls to this function. That needs RocksDB's archive:
-// CMakeLists.txt defines CAIRN_WRAP_CRC32C where it has one, and elsewhere the function is left out.
+// The linker (--wrap) redirects RocksDB's calls here, which requires the static RocksDB library.
+// CMakeLists.txt defines CAIRN_WRAP_CRC32C if it finds that library; otherwise nothing is replaced.
 
 #include <cstddef>
 #include <cstdint>
 
-/// `crc`: that of the bytes before these, or 0. The linker prescribes the name.
+/// Extends `crc`, the checksum of the preceding bytes or 0. The linker dictates the name.
 extern "C" std::uint32_t
 __wrap__ZN7rocksdb6crc32c6ExtendEjPKcm(  // NOLINT(bugprone-reserved-identifier)
     std::uint32_t crc, const char* data, std::size_t size);
-/// RocksDB's own function.
+/// RocksDB's own implementation.
 extern "C" std::uint32_t
 __real__ZN7rocksdb6crc32c6ExtendEjPKcm(  // NOLINT(bugprone-reserved-identifier)
     std::uint32_t crc, const char* data, std::size_t size);

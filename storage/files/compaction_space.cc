@@ -10,11 +10,11 @@
 namespace cairn::storage {
 namespace {
 
-/// A flush fails if it exceeds the manager's maximum. So the maximum includes this offset, and the buffer,
-/// which applies only to compactions, takes it away again.
+/// A flush fails if it exceeds the manager's limit. To exempt flushes, this offset is added both to
+/// the limit and to the compaction buffer, which only compactions must leave free.
 constexpr std::uint64_t kLimitOffset = std::uint64_t{1} << 62;
 
-/// CompactRange schedules its jobs on the calling thread.
+/// Thread-local, because CompactRange schedules its jobs from the calling thread.
 thread_local std::uint64_t compaction_credit = 0;
 
 using FileManager = std::shared_ptr<rocksdb::SstFileManager>;
@@ -72,15 +72,15 @@ class LimitingEnv final : public rocksdb::EnvWrapper {
 
 std::uint64_t SpaceForCompactions(std::uint64_t free_bytes) {
   const auto above = [=](std::uint64_t mark) { return free_bytes - std::min(free_bytes, mark); };
-  // Half of the space above the reserve is left to the writes that continue meanwhile. A small compaction
-  // may run even below the floor, where only dropping garbage can help the node.
+  // Half of the space above the reserve is left for concurrent writes. A small compaction may run
+  // even below the floor, where only dropping garbage can help the node.
   return std::max(above(kDiskFloorBytes) - above(kDiskReserveBytes) / 2, free_bytes / 16);
 }
 
 std::unique_ptr<rocksdb::Env> LimitCompactions(std::unique_ptr<rocksdb::Env> env,
                                                const std::string& path, bool is_real_disk,
                                                rocksdb::DBOptions* options) {
-  // A manager also deletes the tables. A database may stay open until the exit.
+  // Never destroyed: the manager also deletes tables, and a database may stay open until exit.
   static auto* const shared = new FileManager(rocksdb::NewSstFileManager(PacedEnv()));
   options->sst_file_manager =
       is_real_disk ? *shared : FileManager(rocksdb::NewSstFileManager(env.get()));

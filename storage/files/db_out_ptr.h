@@ -1,6 +1,6 @@
 #pragma once
-// DbOutPtr(&db) is the last argument of rocksdb::DB::Open and OpenForReadOnly. RocksDB 7 takes the
-// address of a raw pointer there, and RocksDB 11 the address of a unique_ptr.
+// Hides a difference between RocksDB versions: the last argument of DB::Open and OpenForReadOnly is
+// a DB** in RocksDB 7 and a unique_ptr<DB>* in RocksDB 11. Pass DbOutPtr(&db) to either.
 
 #include <memory>
 

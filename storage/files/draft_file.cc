@@ -15,8 +15,8 @@
 namespace cairn::storage {
 namespace {
 
-/// The disk gets the bytes in pieces of this size. One sync of all at the end would hold up the syncs of
-/// a node on the same disk.
+/// Writeback starts after each chunk of this size. A single large sync at the end would delay the
+/// syncs of a node on the same disk.
 constexpr std::uint64_t kWriteBehindBytes = std::uint64_t{4} << 20;
 constexpr std::string_view kOtherPlace = "Name another place for the file.";
 
@@ -49,7 +49,7 @@ FileDescriptor OpenLeftDraft(const std::string& path) {
   return FileDescriptor(writable >= 0 ? writable : ::open(path.c_str(), O_RDONLY | kFlags));
 }
 
-/// Only who holds the lock of the file that has the name may remove or rename it.
+/// Only the process that has locked the file at `path` may remove or rename it.
 bool LockDraft(const FileDescriptor& file, const std::string& path) {
   // Some file systems have no locks.
   return (::flock(file.get(), LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) &&
@@ -70,7 +70,7 @@ Result<std::unique_ptr<DraftFile>> DraftFile::Begin(const std::string& path) {
   const std::string draft = path + ".new";
   const Status busy =
       Status::Other("another process is writing " + draft + "; wait for it, or name another file");
-  // A leftover is not reused: others may be able to read it.
+  // A stale file is not reused, because other users may be able to read it.
   const FileDescriptor left = OpenLeftDraft(draft);
   if (left.valid() && !LockDraft(left, draft)) {
     return busy;
@@ -113,7 +113,7 @@ Status DraftFile::Append(std::string_view bytes) {
   }
   size_ += bytes.size();
   if (size_ - on_its_way_ >= kWriteBehindBytes) {
-    // This does not wait, so the errors of these writes are left for the sync.
+    // This call does not wait, so the final sync reports any write error.
     (void)::sync_file_range(file_.get(), static_cast<off_t>(on_its_way_),
                             static_cast<off_t>(size_ - on_its_way_), SYNC_FILE_RANGE_WRITE);
     on_its_way_ = size_;
@@ -126,7 +126,7 @@ Status DraftFile::Publish() {
     return DraftFailure("sync", draft_);
   }
   KeepAtSignals(draft_);
-  // Without locks, the name may by now stand for the unfinished draft of another process.
+  // On a file system without locks, another process may have put its own partial file here.
   if (!DraftHasName(file_, draft_)) {
     return Status::Other("another process has removed or replaced " + draft_ + "; try again");
   }

@@ -1,8 +1,8 @@
 #pragma once
-// Writes a large file so that its name never stands for a part of it: the bytes go to PATH.new, which is
-// synced and renamed, and then the directory is synced. Only the owner may read the file.
+// Writes a large file atomically, so that its path never refers to a partial file. The data goes to
+// PATH.new, which is synced and renamed; then the directory is synced. The file has mode 0600.
 //
-// An error removes PATH.new. What a kill or a power loss leaves there is replaced by the next draft.
+// The destructor removes an unpublished PATH.new. The next writer replaces one left by a crash.
 
 #include <cstdint>
 #include <memory>
@@ -16,17 +16,17 @@ namespace cairn::storage {
 
 class DraftFile {
  public:
-  /// Other if PATH.new can't be made, or if another process writes it.
+  /// Creates and locks PATH.new. Returns kOther if that fails or another process is writing it.
   static Result<std::unique_ptr<DraftFile>> Begin(const std::string& path);
   ~DraftFile();
   DraftFile(const DraftFile&) = delete;
   DraftFile& operator=(const DraftFile&) = delete;
 
-  /// For a command: SIGINT, SIGTERM and SIGHUP remove the draft and end the process. One draft at a time
-  /// may ask for that.
+  /// Makes SIGINT, SIGTERM and SIGHUP remove PATH.new before they end the process, unless they are
+  /// already handled or ignored. Meant for commands; only one writer at a time may use it.
   void RemoveAtSignals();
   Status Append(std::string_view bytes);
-  /// On success the file is durable under its name.
+  /// Syncs the file and renames it to PATH. On success the file is durable.
   Status Publish();
 
  private:
@@ -34,9 +34,9 @@ class DraftFile {
 
   std::string path_;
   std::string draft_;
-  FileDescriptor file_;  // locked
+  FileDescriptor file_;  // Holds an exclusive flock.
   std::uint64_t size_ = 0;
-  std::uint64_t on_its_way_ = 0;  // bytes that the kernel was told to write
+  std::uint64_t on_its_way_ = 0;  // Writeback has been started up to this offset.
   bool renamed_ = false;
 };
 

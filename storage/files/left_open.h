@@ -1,6 +1,6 @@
 #pragma once
-// Databases that can't be closed: RocksDB aborts when a database is closed after an I/O error, and
-// its threads keep running. These databases stay open and reachable until the process ends.
+// Keeps databases that can't be closed: RocksDB aborts when a database is closed after an I/O
+// error, and its threads keep running.
 
 #include <memory>
 
@@ -8,6 +8,7 @@
 
 namespace cairn::storage {
 
+/// Leaks `db` and `env`, which stay open and reachable until the process ends. Thread-safe.
 void LeaveOpen(std::unique_ptr<rocksdb::DB> db, std::unique_ptr<rocksdb::Env> env);
 
 }  // namespace cairn::storage

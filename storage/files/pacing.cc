@@ -22,16 +22,16 @@ namespace cairn::storage {
 namespace {
 
 constexpr std::size_t kMebibyte = std::size_t{1} << 20;
-/// The inflow is a moving average over this time. Pacing ends this long after the last commit.
+/// The window of the moving averages. Pacing ends this long after the last commit.
 constexpr Micros kInflowWindow = kSecond / 4;
-/// A compaction may write several times the inflow.
+/// The ratio of pace to commit rate. A compaction may write several times the committed bytes.
 constexpr double kPaceOverInflow = 8;
-constexpr double kSlowestPace = 64;  // MiB a second
-/// With fewer commits a second, the pauses shrink in proportion: the disk is mostly free.
+constexpr double kSlowestPace = 64;  // MiB per second
+/// Below this rate the disk is mostly idle, so the pauses shrink in proportion.
 constexpr double kManyCommits = 200;
 constexpr Micros kDeletionSpeedup = 5;
 
-std::atomic<double> inflow_in_window = 0;  // bytes
+std::atomic<double> inflow_in_window = 0;
 std::atomic<double> commits_in_window = 0;
 std::atomic<Micros> last_inflow = 0;
 
@@ -39,7 +39,7 @@ void SleepMicros(Micros time) { std::this_thread::sleep_for(std::chrono::microse
 
 /// The kernel grants a write lease only if no other descriptor has the file open.
 bool IsOpenOnlyHere(const FileDescriptor& file) {
-  // An open through /proc would break the lease, and the default signal for that ends the process.
+  // An open through /proc would break the lease, and the default signal would kill the process.
   return ::fcntl(file.get(), F_SETSIG, SIGURG) == 0 &&
          ::fcntl(file.get(), F_SETLEASE, F_WRLCK) == 0 &&
          ::fcntl(file.get(), F_SETLEASE, F_UNLCK) == 0;
@@ -125,7 +125,7 @@ GradualDeletion::GradualDeletion(std::string path) : path_(std::move(path)) {
   }
 }
 
-// After any error, the close frees the rest at once.
+// After any error, closing the descriptor frees the rest at once.
 GradualDeletion::~GradualDeletion() {
   struct stat info{};
   constexpr auto kStep = static_cast<off_t>(kMebibyte);
@@ -133,7 +133,7 @@ GradualDeletion::~GradualDeletion() {
       info.st_size <= kStep || !IsOpenOnlyHere(file_)) {
     return;
   }
-  // A power loss must not bring the name back with a shortened file.
+  // Make the deletion durable first, so that a power loss can't bring back a truncated file.
   if (!SyncDirectory(std::filesystem::path(path_).parent_path()).ok()) {
     return;
   }
@@ -147,7 +147,7 @@ GradualDeletion::~GradualDeletion() {
 }
 
 rocksdb::Env* PacedEnv() {
-  // A database may stay open until the exit.
+  // Never destroyed, because a database may stay open until exit.
   static auto* const env = rocksdb::NewCompositeEnv(std::make_shared<PacedFiles>()).release();
   return env;
 }

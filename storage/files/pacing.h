@@ -1,12 +1,12 @@
 #pragma once
-// Paces background writes and deletions while the node commits. Otherwise a sync of the ledger waits behind
-// tens of megabytes of them. All databases of a process share one disk, and so one pace.
+// Throttles background writes and deletions while the node commits. Otherwise a ledger sync would
+// wait behind tens of megabytes of them. All databases of a process share one disk and one pace.
 //
-// The pace follows the inflow, which is the rate of committed bytes, so that background work keeps up with
-// any load. Rare commits slow it less, and without commits nothing is paced.
+// The pace follows the rate of committed bytes, so that background work keeps up with any load.
+// Infrequent commits throttle less, and an idle node does not throttle at all.
 //
-// RocksDB's rate limiter can't change its rate safely while large values are written, and its SstFileManager
-// also shrinks files that another process reads. So this file wraps RocksDB's file system instead.
+// This file wraps RocksDB's file system, because its rate limiter can't safely change its rate
+// while large values are written, and its SstFileManager shrinks files that other processes read.
 
 #include <cstddef>
 #include <string>
@@ -20,24 +20,24 @@ class Env;
 
 namespace cairn::storage {
 
-/// Reports a commit of that size, and so starts or continues the pacing. `now` is monotonic.
+/// Records the commit of a block, which starts or extends the pacing. `now` is monotonic time.
 void NoteInflow(std::size_t bytes, Micros now);
-/// Returns the least time in which one file should grow by a MiB, or 0 if nothing is paced.
+/// Returns the minimum time that writing one MiB to a file should take, or 0 if pacing is off.
 [[nodiscard]] Micros TimePerMebibyte(Micros now);
 
 /// Paces the writer of one file.
 class Pacer {
  public:
-  /// Call it after each write. It sleeps once for each MiB, if the writer is ahead of the pace.
+  /// Call this after each write. Sleeps once per MiB if the writer is ahead of the pace.
   void Wrote(std::size_t bytes);
 
  private:
-  std::size_t bytes_ = 0;  // since the last pause
+  std::size_t bytes_ = 0;  // Written since the last pause.
   Micros since_ = 0;
 };
 
-/// Frees the space of a file in steps. Create it before the file is deleted; the destructor does the work.
-/// It leaves the file whole if that still has a name, or is open anywhere else.
+/// Frees the space of a deleted file in steps. Construct it before deleting the file; the
+/// destructor truncates the file, unless it still has a name or is open elsewhere.
 class GradualDeletion {
  public:
   explicit GradualDeletion(std::string path);
@@ -50,7 +50,7 @@ class GradualDeletion {
   FileDescriptor file_;
 };
 
-/// Returns the real environment, with paced writes of tables and blob files, and gradual deletions.
+/// Returns the default Env with paced writes of table and blob files, and gradual deletions.
 [[nodiscard]] rocksdb::Env* PacedEnv();
 
 }  // namespace cairn::storage

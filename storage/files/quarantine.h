@@ -1,6 +1,6 @@
 #pragma once
-// The folder quarantine/ of a data directory. It keeps damaged data, so that a person can examine
-// it and perhaps restore it.
+// The folder quarantine/ of a data directory keeps damaged data, so that an operator can examine
+// and perhaps restore it.
 
 #include <string>
 
@@ -8,13 +8,13 @@
 
 namespace cairn::storage {
 
-/// Moves `directory`/`name` to `directory`/quarantine/`name`-1 (or the next free number), durably.
-/// Returns the new absolute path. No process may have it open. `as`, unless empty, is its name there.
+/// Durably moves `directory`/`name` to `directory`/quarantine/`name`-N, with the lowest free N from
+/// 1, and returns the new absolute path. A non-empty `new_name` replaces `name` in the new path. No
+/// process may have the data open.
 Result<std::string> MoveToQuarantine(const std::string& directory, const std::string& name,
                                      const std::string& as = {});
 
-/// Writes the bytes to a new file `directory`/quarantine/`name`-1 (or the next free number),
-/// durably. Returns its absolute path.
+/// Durably writes a new file `directory`/quarantine/`name`-N, and returns its absolute path.
 Result<std::string> KeepInQuarantine(const std::string& directory, const std::string& name,
                                      const std::string& bytes);
 

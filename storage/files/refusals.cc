@@ -24,7 +24,7 @@ using rocksdb::Slice;
 constexpr int kLastError = 133;
 constexpr int kMostInterruptions = 100;
 
-/// Finds the errno value: RocksDB's message ends with the system's reason.
+/// Returns the errno value whose text ends RocksDB's message, or 0.
 int ErrorOf(const std::string& words) {
   for (int error = 1; error <= kLastError; ++error) {
     if (words.ends_with(": " + ErrnoText(error))) {
@@ -35,8 +35,7 @@ int ErrorOf(const std::string& words) {
   return 0;
 }
 
-/// RocksDB retries an open without limit while the call is interrupted. Interruptions that do not
-/// end are reported as an error.
+/// Returns an error if opening `path` keeps failing with EINTR, which RocksDB would retry forever.
 IOStatus NotInterrupted(const std::string& path) {
   for (int i = 0; i < kMostInterruptions; ++i) {
     const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
@@ -47,8 +46,6 @@ IOStatus NotInterrupted(const std::string& path) {
   return IOStatus::IOError("While open a file", path + ": " + ErrnoText(EINTR));
 }
 
-/// The call succeeded, or failed with "not supported" or "not found", which the system did not
-/// refuse.
 bool Harmless(const IOStatus& status) {
   return status.ok() || status.IsNotSupported() || status.IsNotFound() || status.IsPathNotFound();
 }
@@ -185,7 +182,7 @@ class WatchedDirectory final : public rocksdb::FSDirectoryWrapper {
   std::shared_ptr<Refusals> refusals_;
 };
 
-/// RocksDB's own logger aborts the process when a line can't be written. This one drops the line.
+/// Drops a line that it can't write, whereas RocksDB's own logger aborts the process.
 class LogForPeople final : public rocksdb::Logger {
  public:
   explicit LogForPeople(const std::string& path)
@@ -327,7 +324,7 @@ IOStatus WatchedFiles::ReopenWritableFile(const std::string& path,
                                           IODebugContext* context) {
   IOStatus status = target()->ReopenWritableFile(path, options, result, context);
   if (path.ends_with(".log")) {
-    return status;  // RocksDB only trims an old log, and can do without that.
+    return status;  // RocksDB only truncates an old log here, and tolerates a failure.
   }
   if (status.ok()) {
     *result = std::make_unique<WatchedWritableFile>(std::move(*result), refusals_);

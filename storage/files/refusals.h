@@ -1,9 +1,9 @@
 #pragma once
-// Records which calls the system has refused to a database. RocksDB keeps at most the message of an
-// error, and often changes its meaning: a file without read permission becomes "Corruption: can't
-// access", an unreadable directory becomes "not found". So the calls are watched where RocksDB
-// makes them. If the system refused nothing, what RocksDB finds wrong in its files is damage
-// (files.h); otherwise the environment is the cause.
+// Records the I/O errors of a database ("refusals") at the file system layer. RocksDB keeps at most
+// the message of an error, and often changes its meaning: a file without read permission becomes
+// "Corruption: can't access", and an unreadable directory becomes "not found". If RocksDB reports
+// bad files and no I/O error was recorded, the files are damaged (files.h); otherwise the
+// environment is at fault.
 
 #include <memory>
 #include <mutex>
@@ -16,27 +16,24 @@
 
 namespace cairn::storage {
 
-/// Keeps the first call, of any thread, that failed for a reason other than a missing file.
+/// Keeps the first I/O error other than a missing file. Thread-safe.
 class Refusals {
  public:
-  /// The call's error message and what to do: "While open a file …: Permission denied. Give this
-  /// user permission …". Empty if all calls succeeded, apart from those that RocksDB can do
-  /// without.
+  /// Returns the first error, followed by advice: "While open a file …: Permission denied. Give
+  /// this user permission …". Returns nullopt if there were no errors, or only tolerable ones.
   [[nodiscard]] std::optional<std::string> first() const;
-  /// Like first(), but falls back to a refusal that RocksDB can usually, but not always, do
-  /// without.
+  /// Like first(), but falls back to the first tolerable error, which RocksDB usually survives.
   [[nodiscard]] std::optional<std::string> any() const;
 
+  /// These three ignore OK, "not supported" and "not found".
   void Note(const rocksdb::IOStatus& status);
   void NoteWrite(const rocksdb::IOStatus& status);
   void NoteTolerable(const rocksdb::IOStatus& status);
-  /// A call reported the file as missing. That counts as a refusal unless its directory can be read
-  /// and does not contain the file.
+  /// Records a "not found" as an error, unless the directory is readable and lacks the file.
   void NoteMissing(const std::string& path, const rocksdb::IOStatus& status);
 
-  /// From now on a refused write ends the process and prints `words` before the refusal; empty
-  /// `words` turn this off. Used while a database is opened or closed, because this build of
-  /// RocksDB aborts if it continues after such an error.
+  /// Makes RecordWrite end the process on an error, printing `prefix` before it. An empty `prefix`
+  /// turns this off. Used while a database opens or closes, when such an error makes RocksDB abort.
   void StopAtWrites(const std::string& words);
 
  private:
@@ -48,8 +45,8 @@ class Refusals {
   std::string stop_words_;
 };
 
-/// Watches the calls to `below`, except for advice to the kernel and preallocation. Failures of
-/// RocksDB's own text log (LOG) and of deleting old files are tolerable.
+/// Records the errors of all calls to `inner`, except for kernel hints and preallocation. Errors of
+/// RocksDB's info log (LOG) and of file deletions count as tolerable.
 class WatchedFiles final : public rocksdb::FileSystemWrapper {
  public:
   WatchedFiles(const std::shared_ptr<rocksdb::FileSystem>& below,
@@ -70,12 +67,12 @@ class WatchedFiles final : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus ReopenWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                                        std::unique_ptr<rocksdb::FSWritableFile>* result,
                                        rocksdb::IODebugContext* context) override;
-  /// Returns NotSupported if the file system has no hard links. RocksDB then copies and syncs the file.
+  /// Returns NotSupported if hard links are unavailable. RocksDB then copies and syncs the file.
   rocksdb::IOStatus LinkFile(const std::string& from, const std::string& to,
                              const rocksdb::IOOptions& options,
                              rocksdb::IODebugContext* context) override;
 #if ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= 1108
-  /// Syncs through ReopenWritableFile. FileSystemWrapper would forward the call unwatched.
+  /// Syncs through ReopenWritableFile. FileSystemWrapper would forward the call unmonitored.
   rocksdb::IOStatus SyncFile(const std::string& path, const rocksdb::FileOptions& file_options,
                              const rocksdb::IOOptions& options, bool use_fsync,
                              rocksdb::IODebugContext* context) override {
@@ -116,7 +113,7 @@ class WatchedFiles final : public rocksdb::FileSystemWrapper {
   std::shared_ptr<Refusals> refusals_;
 };
 
-/// An environment that watches the files of `env` (null: the real one).
+/// Returns an Env that records the I/O errors of `env`, or of PacedEnv() if `env` is null.
 [[nodiscard]] std::unique_ptr<rocksdb::Env> WatchedEnv(rocksdb::Env* env,
                                                        const std::shared_ptr<Refusals>& refusals);
 

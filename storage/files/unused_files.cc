@@ -16,7 +16,7 @@ constexpr std::chrono::milliseconds kDeletionPause(50);
 
 std::string WithoutFolder(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
-/// RocksDB names its files by numbers. A file that waits to be ingested has another name.
+/// RocksDB's files have numeric names, unlike a file that is waiting to be ingested.
 bool IsTableOrBlobFile(const std::string& name) {
   return (name.ends_with(".sst") || name.ends_with(".blob")) && name[0] >= '0' && name[0] <= '9';
 }

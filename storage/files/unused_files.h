@@ -1,7 +1,7 @@
 #pragma once
-// The table and blob files that a compaction has replaced. RocksDB deletes them when the compaction ends, or
-// when the last iterator over them does. If a point read or a query of the metadata uses them last, they stay
-// until the next flush or compaction, which never comes on an idle node.
+// Finds and deletes table and blob files that a compaction has replaced. RocksDB deletes them when
+// the compaction or their last iterator ends. But if their last user is a point read or a metadata
+// query, they stay until the next flush or compaction, which never comes on an idle node.
 
 #include <atomic>
 #include <set>
@@ -13,17 +13,17 @@ namespace cairn::storage {
 
 using FileNames = std::set<std::string>;
 
-/// The table and blob files that the database uses now.
+/// Returns the table and blob files that the database currently uses.
 [[nodiscard]] FileNames LiveFiles(rocksdb::DB* db);
 
-/// The other table and blob files in its folder. They include the output of a running compaction.
+/// Returns the table and blob files that are not live, including a running compaction's output.
 [[nodiscard]] FileNames UnusedFiles(rocksdb::DB* db);
 
 /// Removes from `names` the files that are deleted or live.
 void KeepUnused(rocksdb::DB* db, FileNames* names);
 
-/// Has RocksDB delete the files that are unused now. Waits for their readers until `stop` is set, or for
-/// about 10 s. Fails if a file is left, unless a compaction runs, whose end deletes it.
+/// Makes RocksDB delete the currently unused files. Waits up to about 10 s for their readers, or
+/// until `stop` is set. Fails if a file remains, unless a compaction is running and will delete it.
 [[nodiscard]] rocksdb::Status DeleteUnusedFiles(rocksdb::DB* db, const std::atomic<bool>& stop);
 
 }  // namespace cairn::storage

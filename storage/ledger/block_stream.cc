@@ -12,7 +12,7 @@ namespace {
 constexpr std::size_t kThreads = 2;
 constexpr Slot kPartBlocks = 128;
 constexpr std::size_t kPartBytes = std::size_t{2} << 20;
-// The amount that the threads can process while the scheduler may keep the consumer waiting.
+// Enough to keep the threads busy while the consumer is descheduled.
 constexpr std::size_t kMostBytes = std::size_t{8} << 20;
 
 std::size_t BytesOf(const Result<std::vector<BlockPtr>>& blocks) {
@@ -54,8 +54,7 @@ Result<std::vector<BlockPtr>> BlockStream::Next(std::vector<BlockPtr> used) {
     spares_.push_back(std::const_pointer_cast<Block>(block));
   }
   while (true) {
-    // A thread between two parts claims the next one, so either a front part appears or no part is
-    // left.
+    // An idle thread always claims the next segment, so this wait ends.
     changed_.wait(lock, [this] {
       return parts_.empty()
                  ? unclaimed_ > to_

@@ -1,11 +1,10 @@
 #pragma once
-// A stream of blocks from the ledger. Its own threads read, decode and verify the blocks ahead of
-// the consumer, which gets them in order. It holds a few MiB, however long the chain and however
-// large its blocks are.
+// Streams blocks from the ledger in slot order. Background threads read, decode and verify them
+// ahead of the consumer. The buffer holds a few MiB, regardless of chain length and block size.
 //
-// The chain is divided into parts. Each thread claims the next part and reads it piece by piece. A
-// piece may be added if there is room, or if the consumer is waiting for exactly this piece. So the
-// threads never deadlock.
+// The slots are divided into segments. Each thread claims the next segment and reads it in batches.
+// A thread may add a batch if the buffer has capacity or if the consumer is waiting for exactly
+// this batch, so the threads never deadlock.
 
 #include <condition_variable>
 #include <deque>
@@ -23,20 +22,18 @@ namespace cairn::storage {
 
 class BlockStream {
  public:
-  /// Streams the blocks from..to, inclusive; none if `from` is above `to`. The ledger is not owned,
-  /// must outlive this object, and must not be written meanwhile. Requires: `to` is not above the
-  /// tip.
+  /// Streams the slots from..to, inclusive, or nothing if `from` > `to`. `ledger` must outlive the
+  /// stream and must not be written meanwhile. Requires: `to` is not above the tip.
   BlockStream(const storage::Ledger* ledger, Slot from, Slot to);
-  /// Waits for the threads, which stop after the piece that they are reading.
+  /// Joins the threads, which stop after their current batch.
   ~BlockStream();
   BlockStream(const BlockStream&) = delete;
   BlockStream& operator=(const BlockStream&) = delete;
 
-  /// The next blocks. Each is verified by itself and linked to the one before it in the same
-  /// result. `used` holds blocks of earlier results: those that nobody else references are reused
-  /// for decoding, because allocating and freeing each request was a sixth of the work. Empty at
-  /// the end. An error (Ledger::ReadRange) replaces the piece with the damaged block; Next must not
-  /// be called after it.
+  /// Returns the next batch, or an empty one at the end. Each block is verified, and linked to its
+  /// predecessor within the batch. Pass earlier batches as `used`: their unshared blocks are
+  /// reused, because allocating and freeing requests takes a sixth of the time. Returns the error
+  /// of Ledger::ReadRange at a damaged block; Next must not be called again after an error.
   Result<std::vector<BlockPtr>> Next(std::vector<BlockPtr> used = {});
 
  private:
@@ -49,23 +46,23 @@ class BlockStream {
   struct Part {
     Slot last = 0;
     std::deque<Piece> pieces;
-    bool whole = false;  // Complete: no more pieces are added.
+    bool whole = false;  // No more batches will be added.
   };
 
   void Work();
-  /// Claims the next part for the calling thread and returns its first slot, with spares for its
-  /// blocks. Empty if no part is left.
+  /// Claims the next segment for the calling thread, and refills `spares`. Returns the segment's
+  /// first slot, or nullopt if none is left.
   std::optional<Slot> Claim(Spares* spares);
   void ReadPart(Slot first, Spares* spares);
-  /// False if the piece is no longer wanted.
+  /// Waits until the batch may be added. Returns false if the stream is stopping.
   bool Add(Slot first, Piece piece, bool whole);
 
   const storage::Ledger* ledger_;
   const Slot to_;
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::map<Slot, Part> parts_;  // Claimed parts that are not yet consumed, by first slot.
-  std::size_t bytes_ = 0;       // Of all pieces.
+  std::map<Slot, Part> parts_;  // Claimed but not consumed, by first slot.
+  std::size_t bytes_ = 0;
   Spares spares_;
   Slot unclaimed_;
   bool stop_ = false;

@@ -1,4 +1,4 @@
-// Whether a directory holds a ledger (ledger.h), told by the names of its files alone.
+// Implements HoldsLedger (ledger.h), which looks only at file names.
 
 #include <algorithm>
 
@@ -14,8 +14,8 @@ Result<bool> HoldsLedger(const std::string& directory) {
       return exists;
     }
   }
-  // RocksDB's first files, up to CURRENT, hold no data. Without a log or a table besides them, the
-  // ledger never held data, or it was deleted.
+  // RocksDB's first files, up to CURRENT, hold no data. If there is no log and no table, the ledger
+  // either never held data or was deleted.
   const Result<std::vector<std::string>> names = ListNames(directory + "/ledger");
   if (!names.ok()) {
     return names.status().code() == Code::kNotFound ? Result<bool>(false) : names.status();

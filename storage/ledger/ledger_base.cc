@@ -30,7 +30,7 @@ bool Ledger::Impl::CheckNewBase(const replica::LedgerWrite& write, const Block& 
   CAIRN_CHECK(slot > record.lifecycle.base, "a base only rises");
   CAIRN_CHECK(slot <= write.head.decided && write.head.decided <= write.head.tip,
               "a base is decided");
-  // Null if this ledger can't tell which block it has there.
+  // Returns null if the ledger has no readable block at the slot.
   const auto stored = [this](Slot at) -> BlockPtr {
     if (at > record.head.tip || HoleAt(holes, at) != nullptr) {
       return nullptr;
@@ -116,7 +116,7 @@ bool Ledger::IsFlushBehind() const {
   std::uint64_t memtables = 0;
   impl_->db->GetIntProperty(rocksdb::DB::Properties::kNumImmutableMemTable, &memtables);
   const bool is_behind = memtables >= 2;
-  // No commit would come that could report the error.
+  // The caller stops committing while the flush is behind, so no commit would report the error.
   if (is_behind && HasBackgroundError(impl_->db->GetDBOptions())) {
     impl_->Stop("could not flush the ledger " + impl_->path + ": see RocksDB's error above.",
                 false);

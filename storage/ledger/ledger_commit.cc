@@ -49,7 +49,7 @@ void CheckWrite(const HeadRecord& record, const replica::LedgerWrite& write) {
   }
 }
 
-/// Updates the hole after `block`, its last missing block, is written.
+/// Updates the hole at `index` after `block`, its highest missing block, has been written.
 void Shrink(std::vector<replica::Hole>* holes, std::size_t index, const Block& block) {
   replica::Hole& hole = (*holes)[index];
   hole.last = block.slot() - 1;
@@ -59,8 +59,7 @@ void Shrink(std::vector<replica::Hole>* holes, std::size_t index, const Block& b
   }
 }
 
-/// The block below a closed hole does not match the parent hash of the hole's first block, so it
-/// counts as lost too.
+/// Marks the slot below `block` as missing, because its stored block is not the parent of `block`.
 void Deepen(std::vector<replica::Hole>* holes, const Block& block) {
   const replica::Hole more = {block.slot() - 1, block.slot() - 1, block.header.parent};
   const auto after = std::ranges::upper_bound(*holes, more.first, {}, &replica::Hole::first);
@@ -72,7 +71,7 @@ void Deepen(std::vector<replica::Hole>* holes, const Block& block) {
   }
 }
 
-/// Leaves of the holes what lies above a new base.
+/// Keeps only the parts of the holes that lie above a new base.
 void StrikeOut(std::vector<replica::Hole>* holes, Slot base, Slot tip) {
   std::erase_if(
       *holes, [base, tip](const replica::Hole& hole) { return hole.last <= base || tip == base; });
@@ -96,8 +95,7 @@ void Ledger::Impl::PutBlock(rocksdb::WriteBatch* batch, const Block& block) {
 Ledger::Impl::~Impl() {
   committer.Await();
   reclaimer.reset();
-  // RocksDB aborts when a database is closed after an I/O error. All committed data is on disk
-  // already.
+  // RocksDB aborts when a database is closed after an I/O error. All commits are durable already.
   if (db != nullptr && (refusals->any() || HasBackgroundError(db->GetDBOptions()))) {
     LeaveOpen(std::move(db), std::move(env));
   }
@@ -139,10 +137,10 @@ void Ledger::Impl::SyncOrStop(rocksdb::WriteBatch* batch, const HeadRecord& next
   }
   const bool new_lifecycle = next.lifecycle != record.lifecycle;
   if (next.commits == record.commits && !new_lifecycle) {
-    return;  // The guard knows this head.
+    return;  // The guard already has this head.
   }
-  // A new lifecycle goes into both records of the guard, so that neither admits an older program. A base
-  // that only rises keeps no further program out.
+  // A new lifecycle is written to both records of the guard, so that neither lets an older release
+  // start. One write is enough if only an existing base has advanced.
   Lifecycle risen = record.lifecycle;
   if (risen.base > 0) {
     risen.base = next.lifecycle.base;
@@ -198,7 +196,7 @@ BlockPtr Ledger::Impl::PutRepaired(rocksdb::WriteBatch* batch, const replica::Le
       if (block->slot() == lowest) {
         break;
       }
-      // The block below may be lost, in doubt, or sound; its hash tells which.
+      // The block below may be missing, suspect or valid. Its hash decides.
       const bool on_base = lowest > 0 && block->slot() == lowest + 1;
       const Result<BlockPtr> below =
           on_base && write.base ? write.base->block : ReadBlock(block->slot() - 1);
@@ -228,7 +226,7 @@ Ledger::Impl::Staged Ledger::Impl::Stage(const replica::LedgerWrite& write) {
   batch.Clear();
   std::vector<replica::Hole> left = holes;
   if (write.base) {
-    // A second copy would make the next table span all kept blocks, so a compaction would rewrite them.
+    // A second copy would make the next table span all kept blocks, forcing a rewrite of them.
     if (const bool is_stored = CheckNewBase(write, *write.base->block); !is_stored) {
       PutBlock(&batch, *write.base->block);
     }
@@ -253,7 +251,7 @@ Ledger::Impl::Staged Ledger::Impl::Stage(const replica::LedgerWrite& write) {
   for (Slot slot = next.head.tip + 1; slot <= std::max(record.head.tip, write.head.tip); ++slot) {
     CheckBatch(batch.Delete(BlockKey(slot)));
   }
-  // Every head comes with its holes, so that the loss of an older table does not hide them.
+  // The holes are written with every head, so that losing an older table does not hide them.
   if (!left.empty() || !holes.empty()) {
     CheckBatch(left.empty() ? batch.Delete(head_family(), ToSlice(HolesKey()))
                             : batch.Put(head_family(), ToSlice(HolesKey()), EncodeHoles(left)));
@@ -263,7 +261,7 @@ Ledger::Impl::Staged Ledger::Impl::Stage(const replica::LedgerWrite& write) {
 
 void Ledger::Impl::Publish(Staged staged) {
   record = staged.record;
-  // The base first: a reader that no longer sees a hole must see that its slots are pruned.
+  // Publish the base first: a reader that no longer sees a hole must see that its slots are pruned.
   *base = record.lifecycle.base;
   const std::lock_guard<std::mutex> lock(holes_mutex);
   holes = std::move(staged.holes);
@@ -280,7 +278,8 @@ void Ledger::Commit(const replica::LedgerWrite& write) {
     impl_->Publish(std::move(staged));
   };
   if (!write.blocks.empty() && impl_->RepairsFarFrom(write, head().tip)) {
-    // One batch would go into one table, so the repair, on which no vote depends, gets its own commit.
+    // One batch would put distant slots into one table. No vote depends on the repair, so it
+    // gets a separate commit.
     replica::LedgerWrite vote = write;
     vote.repaired.clear();
     commit(vote);

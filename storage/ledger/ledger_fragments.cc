@@ -28,7 +28,7 @@ rocksdb::ReadOptions ReadOnce() {
   return options;
 }
 
-/// Passes on the puts of a batch and ignores its deletions.
+/// Calls back for each put of a batch, and ignores deletions.
 class Puts final : public rocksdb::WriteBatch::Handler {
  public:
   using Visit = std::function<void(std::string_view key, std::string_view value)>;
@@ -80,7 +80,7 @@ std::optional<TableFacts> FactsOf(const std::string& path, rocksdb::Env* env) {
 
 }  // namespace
 
-/// One table. It is open while the search is in its range of blocks.
+/// A table file, which is open only while Find searches within its range of slots.
 struct LedgerFragments::Table {
   std::string path;
   rocksdb::Env* env = nullptr;
@@ -88,7 +88,7 @@ struct LedgerFragments::Table {
   Slot last = std::numeric_limits<Slot>::max();
   std::unique_ptr<rocksdb::SstFileReader> reader;
   std::unique_ptr<rocksdb::Iterator> at;
-  std::string problem;  // The first one.
+  std::string problem;
 
   bool Open() {
     if (at != nullptr || !problem.empty()) {
@@ -119,7 +119,7 @@ struct LedgerFragments::Table {
                ? std::optional(at->value().ToStringView())
                : std::nullopt;
   }
-  /// Like Get, but tries one backward step from the slot above first.
+  /// Like Get, but first tries one step back from the current position, which avoids a seek.
   std::optional<std::string_view> Descend(Slot slot) {
     const std::string key = BlockKey(slot);
     if (at->Valid() && at->key().compare(key) > 0) {
@@ -127,7 +127,7 @@ struct LedgerFragments::Table {
     }
     return at->Valid() && at->key() == key ? std::optional(at->value().ToStringView()) : Get(key);
   }
-  /// Finds the range of slots. A bound that damage hides stays as wide as possible.
+  /// Sets `first` and `last`. A bound that damage hides stays as wide as possible.
   void FindRange() {
     at->SeekForPrev(BlockKey(std::numeric_limits<Slot>::max()));
     Note(at->status());
@@ -232,7 +232,7 @@ Status LedgerFragments::AddLog(const std::string& path) {
     damaged_.emplace(path, "from byte " + std::to_string(scan.sound) + " on");
   }
   if (scan.damaged || !scan.records.empty()) {
-    lost_the_last_ = scan.lost_the_last;  // A later log holds data that was synced later.
+    lost_the_last_ = scan.lost_the_last;  // The newest non-empty log decides.
     one_more_record_ = scan.one_more;
     logs_unused_ = false;
   }

@@ -1,8 +1,7 @@
 #pragma once
-// Reads what is still readable of a ledger, even if RocksDB can't open it. Tables and logs are read
-// one by one, as files; the manifest and the order of versions are ignored. So there may be many
-// candidates for a block or a head. The hash identifies the right block, and the commit counter
-// identifies the right head.
+// Reads what is left of a ledger, even if RocksDB can't open it. Each table and log is read as a
+// separate file, ignoring the manifest and the order of versions. So a block or the head may have
+// several candidates: the hash identifies the right block, and the commit counter the right head.
 
 #include <map>
 #include <memory>
@@ -17,47 +16,46 @@
 
 namespace cairn::storage {
 
-/// What a table contains.
+/// The head and the range of slots in one table file.
 struct TableFacts {
   std::optional<HeadRecord> head;
-  Slot first = 1;  ///< Of its blocks. There are none if first > last.
+  Slot first = 1;  ///< The table has no blocks if first > last.
   Slot last = 0;
 };
-/// Empty if nothing in the table verifies. Other if it can't be read for a reason other than
-/// damage.
+/// Returns nullopt if the table is too damaged to open, and kOther after an I/O error.
 Result<std::optional<TableFacts>> ReadTableFacts(const std::string& path, rocksdb::Env* env);
 
-/// Compares all checksums of the tables in the database directory, also those of what was
-/// overwritten since. A table that can't be opened is left out: a crash may have left it unfinished.
+/// Verifies all checksums in the ledger's tables, even those of overwritten data. Skips tables that
+/// can't be opened, since a crash may have left them unfinished. Returns kIntegrity for damage, and
+/// kOther after an I/O error.
 [[nodiscard]] Status VerifyTables(const std::string& ledger);
 
 class LedgerFragments {
  public:
-  /// Reads every table and log of the database directory; changes nothing. Other if something can't
-  /// be read for a reason other than damage.
+  /// Reads every table and log in `ledger_dir`, read-only. Returns kOther after an I/O error.
   static Result<LedgerFragments> Open(const std::string& ledger, rocksdb::Env* env);
   LedgerFragments(LedgerFragments&&) noexcept;
   LedgerFragments& operator=(LedgerFragments&&) = delete;
   ~LedgerFragments();
 
-  /// Every head with a valid checksum, the one with the most commits first.
+  /// Returns the valid heads, in descending order of commits.
   [[nodiscard]] const std::vector<HeadRecord>& heads() const { return heads_; }
-  /// Usage if a head with a valid checksum was left out because of its format or its cluster version. Older
-  /// heads may be readable then, but the blocks of the newer program would look like damage.
+  /// Returns kUsage if an intact head has an unsupported format or cluster version. Older heads may
+  /// still be readable, but the blocks of the newer release would look like damage.
   [[nodiscard]] Status CheckKnown() const;
-  /// The end of the logs can't be read, though it was synced: the newest head may be lost.
+  /// Returns true if synced data at the end of the logs is unreadable, so the head may be lost.
   [[nodiscard]] bool lost_the_last() const { return lost_the_last_; }
-  /// Exactly one record, which can't be read, stands behind the last readable one of the logs.
+  /// Returns true if exactly one unreadable record follows the last readable record of the logs.
   [[nodiscard]] bool one_more_record() const { return one_more_record_; }
-  /// There is a log, nothing was ever written to any, and damage hides the head of a table.
+  /// Returns true if logs exist but are all empty, and damage may hide the head in a table.
   [[nodiscard]] bool head_hidden_in_table() const { return head_hidden_ && logs_unused_; }
-  /// The files found damaged so far, each with a sentence that gives the reason.
+  /// Returns the paths of the files found damaged so far, each with the reason.
   [[nodiscard]] const std::map<std::string, std::string>& damaged() const { return damaged_; }
 
-  /// The block of the slot with that hash, or, without a hash, any block of the slot that verifies
-  /// by itself; null if there is none. It is fastest from the top of the chain down.
+  /// Returns the block at `slot` with this hash, or any valid block at `slot` if no hash is given.
+  /// Returns null if there is none. Lookups are fastest in descending slot order.
   [[nodiscard]] BlockPtr Find(Slot slot, const std::optional<Hash>& hash);
-  /// Other if the system has refused a read so far: a block that was not found may still exist.
+  /// Returns kOther if any read had an I/O error. A block that Find missed may then still exist.
   [[nodiscard]] Status Refused() const;
 
  private:
@@ -79,7 +77,7 @@ class LedgerFragments {
   bool logs_unused_ = false;
   std::map<std::string, std::string> damaged_;
   std::vector<std::unique_ptr<Table>> tables_;
-  std::map<Slot, std::vector<std::string>> logged_;  // Block records, in the order of the logs.
+  std::map<Slot, std::vector<std::string>> logged_;  // Block records, in log order.
 };
 
 }  // namespace cairn::storage

@@ -1,5 +1,5 @@
-// Keeps the tables of blocks from overlapping, so that RocksDB moves them to level 1 without a rewrite.
-// The first condition for that is a head in its own column family (storage/migration/move_head.cc).
+// Keeps block tables from overlapping, so that RocksDB moves them to level 1 without a rewrite.
+// This requires that the head has its own column family (storage/migration/move_head.cc).
 
 #include <algorithm>
 
@@ -20,8 +20,8 @@ bool Ledger::Impl::RepairsFarFrom(const replica::LedgerWrite& write, Slot slot) 
          bytes > kMaxRewrittenTables * db->GetOptions().write_buffer_size;
 }
 
-// The flush precedes a write and never follows one, because a salvage takes an empty log for a sign that
-// nothing was committed since the start.
+// The flush precedes a write and never follows one, because salvage takes an empty log to mean that
+// nothing was committed since startup.
 void Ledger::Impl::SeparateOldRepairs(const replica::LedgerWrite& write) {
   if (RepairsFarFrom(write, old_repair.value_or(record.head.tip)) && write.blocks.empty()) {
     old_repair = write.repaired.back()->slot();

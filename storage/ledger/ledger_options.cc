@@ -12,18 +12,18 @@ rocksdb::Options LedgerOptions(const Ledger::Options& given, bool create) {
     options.env = given.env;
   }
   options.create_if_missing = create;
-  // After any damage to the log, the default mode opens silently without synced records.
+  // The default mode would silently drop synced records after any damage to the log.
   options.wal_recovery_mode = rocksdb::WALRecoveryMode::kTolerateCorruptedTailRecords;
   options.recycle_log_file_num = 0;
   options.wal_compression = rocksdb::kNoCompression;
   options.manual_wal_flush = false;
-  // After unlogged writes, a close would flush, and leave the log without a head (mixed_files.h).
+  // After unlogged writes, a close would flush and leave the log without a head (mixed_files.h).
   options.avoid_flush_during_shutdown = true;
-  // A node stops at two full memtables (Ledger::IsFlushBehind), well before RocksDB delays a commit.
+  // A node adds no blocks at two full memtables (Ledger::IsFlushBehind), well before a write stall.
   options.max_write_buffer_number = 5;
-  // Both column families are flushed together, so that the head keeps no old log alive.
+  // Both column families are flushed together, so that the head does not keep old logs alive.
   options.atomic_flush = true;
-  // A table that held both blocks and the head's marker would overlap all later tables for ever.
+  // A table with both blocks and the head's marker would overlap all later tables forever.
   options.sst_partitioner_factory = rocksdb::NewSstPartitionerFixedPrefixFactory(1);
   // Blocks come in ascending order, so they can stay in level 1.
   options.target_file_size_base = std::size_t{64} << 20;
@@ -35,8 +35,8 @@ rocksdb::Options LedgerOptions(const Ledger::Options& given, bool create) {
 }
 
 rocksdb::ColumnFamilyDescriptor HeadFamily(rocksdb::ColumnFamilyOptions options) {
-  // The heads of the smallest commits take about as much memory as their blocks. With this size, both
-  // together fill one write buffer. A smaller size would make more and smaller tables of blocks.
+  // With the smallest commits, heads take about as much memory as blocks, so that both together
+  // fill one write buffer. A smaller size would produce more and smaller block tables.
   options.write_buffer_size /= 2;
   options.sst_partitioner_factory = nullptr;
   options.compaction_filter_factory = nullptr;
@@ -48,9 +48,9 @@ std::vector<rocksdb::ColumnFamilyDescriptor> LedgerFamilies(const rocksdb::Optio
   std::vector<rocksdb::ColumnFamilyDescriptor> families = {
       {rocksdb::kDefaultColumnFamilyName, options}};
   std::vector<std::string> names;
-  // If the manifest can't be read, the open reports that.
+  // If the manifest is unreadable, opening the database reports the error.
   if (rocksdb::DB::ListColumnFamilies(options, path, &names).ok() && names.size() > 1) {
-    families.front().options.level0_file_num_compaction_trigger = 1;  // A move copies nothing.
+    families.front().options.level0_file_num_compaction_trigger = 1;  // Trivial moves are free.
     families.push_back(HeadFamily(options));
   }
   return families;

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::size_t kBlockBytes = 32768;
 constexpr std::size_t kHeaderBytes = 7;
-/// A record of the ledger ends with the checksum of its head, of so many bytes: not all are zero.
+/// Each ledger record ends with the checksum of its head, and these bytes are not all zero.
 constexpr std::size_t kMostFinalZeros = 8;
 
 enum Type : std::uint8_t { kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
@@ -36,7 +36,7 @@ std::uint8_t Byte(std::string_view bytes, std::size_t at) {
   return static_cast<std::uint8_t>(bytes[at]);
 }
 
-/// The checksum in the header that begins at `at`.
+/// Returns the checksum in the fragment header at `offset`.
 std::uint32_t StoredCrc(std::string_view log, std::size_t at) {
   std::uint32_t stored = 0;
   for (std::size_t i = 0; i < 4; ++i) {
@@ -45,7 +45,7 @@ std::uint32_t StoredCrc(std::string_view log, std::size_t at) {
   return stored;
 }
 
-/// The whole fragment that begins at `at`, if there is one.
+/// Returns the fragment at `offset` if it is intact.
 std::optional<Fragment> FragmentAt(std::string_view log, std::size_t at) {
   const std::size_t block_end = std::min((at / kBlockBytes + 1) * kBlockBytes, log.size());
   if (at + kHeaderBytes > block_end) {
@@ -63,7 +63,7 @@ std::optional<Fragment> FragmentAt(std::string_view log, std::size_t at) {
   return Fragment{type, log.substr(at + kHeaderBytes, length)};
 }
 
-/// The position of the next fragment: skips the end of a block that is too small for one.
+/// Skips the end of a log block if it is too small for a fragment header.
 std::size_t SkipTrailer(std::size_t at) {
   const std::size_t left = kBlockBytes - at % kBlockBytes;
   return left < kHeaderBytes ? at + left : at;
@@ -128,8 +128,8 @@ class Scanner {
     }
   }
 
-  /// No whole fragment begins at `at`. Continues behind the length that is stored there, if a whole
-  /// fragment begins there; otherwise at the next whole fragment, up to the next block.
+  /// Handles a bad fragment at `offset`, and returns where to resume: after its stored length if an
+  /// intact fragment begins there, else at the next intact fragment or the next log block.
   std::size_t Damage(std::size_t at) {
     Spoil(begun_ ? began_at_ : at);
     begun_ = false;
@@ -159,7 +159,7 @@ class Scanner {
     }
   }
 
-  /// A record begins somewhere behind `from`, however little around it is readable.
+  /// Returns true if a record begins anywhere after `from`, even amid damage.
   [[nodiscard]] bool BeginsIn(std::size_t from) const {
     for (std::size_t at = from + 1; at + kHeaderBytes <= log_.size(); ++at) {
       const std::uint8_t type = Byte(log_, at + 6);
@@ -170,14 +170,14 @@ class Scanner {
     return false;
   }
 
-  /// The log from `from` on is one record, if checksums are left aside.
+  /// Returns true if the log from `from` on is exactly one record, ignoring checksums.
   [[nodiscard]] bool IsOneRecord(std::size_t from) const {
     for (std::size_t at = from; at + kHeaderBytes <= log_.size();) {
       const std::uint8_t type = Byte(log_, at + 6);
       const std::size_t end =
           at + kHeaderBytes + (Byte(log_, at + 4) | std::size_t{Byte(log_, at + 5)} << 8);
       if (type == (at == from ? kFull : kLast)) {
-        // Zeros in the place of its end may cover later records, too.
+        // If zeros have replaced the end of the record, they may hide later records too.
         return end <= log_.size() && zeros_ <= end && end - zeros_ < kMostFinalZeros &&
                !BeginsIn(from);
       }
@@ -189,7 +189,8 @@ class Scanner {
     return false;
   }
 
-  /// The log from `from` on is one fragment with a wrong length or type, as its checksum shows.
+  /// Returns true if the checksum shows that the log from `from` on is one fragment with a wrong
+  /// length or type.
   [[nodiscard]] bool IsOneButForItsHeader(std::size_t from) const {
     const std::size_t payload = from + kHeaderBytes;
     const std::size_t last = std::min(
@@ -204,13 +205,13 @@ class Scanner {
   }
 
   std::string_view log_;
-  std::size_t zeros_;  // Where the zeros at the end of the log begin.
+  std::size_t zeros_;  // Where the trailing zeros begin.
   LogScan scan_;
-  std::string record_;  // The fragments so far of the current record.
+  std::string record_;  // The fragments of the current record so far.
   bool begun_ = false;
   bool begun_certain_ = false;
   std::size_t began_at_ = 0;
-  bool certain_ = true;  // Of the current position.
+  bool certain_ = true;  // Whether the current offset is a known boundary.
   std::size_t end_of_last_ = 0;
   bool beyond_damage_ = false;
 };

@@ -1,6 +1,6 @@
 #pragma once
-// Reads a write-ahead log of RocksDB, or what is left of one, without RocksDB. Finds out which
-// records are whole, and whether the damaged part is the end of a write that was never synced.
+// Parses a possibly damaged RocksDB write-ahead log without using RocksDB. Finds the intact
+// records, and distinguishes a torn, unsynced last write from the loss of synced data.
 //
 //   log      blocks of 32 KiB, each a sequence of fragments; fewer than 7 bytes at a block's end
 //            are zeros
@@ -8,9 +8,9 @@
 //   type     1 a whole record, 2 its first, 3 a middle, 4 its last fragment
 //   zeros    up to the end of the file, if it was not closed (preallocated_log.h)
 //
-// The ledger syncs every record before it begins the next one. So a power loss can tear, zero or
-// drop only one unsynced record, and no other record begins behind it. If a record does begin
-// behind the damage, the unreadable part had been synced, and the disk has lost it.
+// The ledger syncs each record before it begins the next. So a power loss can tear, zero or drop
+// only one unsynced record, and no record follows it. If a record does begin after the damage, the
+// unreadable part had been synced, and the disk has lost it.
 
 #include <cstdint>
 #include <string>
@@ -25,29 +25,27 @@ inline constexpr std::size_t kMaxLogBytes = std::size_t{1} << 30;
 struct LogScan {
   struct Record {
     std::string bytes;
-    /// The record is at a position where one must begin: behind another record, or at the start of
-    /// a block. Behind damage, every position is tried. A record found there may lie inside a value
-    /// that somebody crafted to look like a record, so use it only for data that is verified
-    /// otherwise.
+    /// True if the record begins at a known boundary: after another record, or at the start of a
+    /// log block. After damage the scan tries every offset, and may find a fake record that
+    /// somebody crafted inside a value. Use such a record only for independently verified data.
     bool certain = false;
   };
-  std::vector<Record> records;  ///< All whole records, in order.
-  std::size_t sound = 0;        ///< The number of bytes before the first damage or the final zeros.
-  bool damaged = false;         ///< There is damage behind the sound bytes.
-  /// A record begins behind the damage.
+  std::vector<Record> records;  ///< All intact records, in order.
+  std::size_t sound = 0;        ///< Bytes before the first damage or the trailing zeros.
+  bool damaged = false;
   bool goes_on = false;
-  /// A record begins behind the last certain one, so the last certain one is not the last that was
-  /// synced.
+  /// True if a record begins after the last intact record at a boundary, which therefore was not
+  /// the last to be synced.
   bool lost_the_last = false;
-  /// Behind the last certain record stands exactly one more, which is damaged: the lengths of its
-  /// fragments lead to its end, that end is still there, and nothing follows it. Or only
-  /// its length or its type is wrong.
+  /// True if exactly one damaged record follows the last intact record at a boundary. Either its
+  /// fragment lengths lead to its end, which is present and followed by nothing, or only its length
+  /// or type is wrong.
   bool one_more = false;
 };
 
 [[nodiscard]] LogScan ScanLog(std::string_view log);
 
-/// CRC-32C (Castagnoli) as RocksDB stores it in its logs: rotated, plus a constant.
+/// Returns the CRC-32C (Castagnoli) as RocksDB stores it in logs: rotated, plus a constant.
 [[nodiscard]] std::uint32_t MaskedCrc(std::string_view bytes);
 
 }  // namespace cairn::storage

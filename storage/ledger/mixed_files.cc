@@ -10,7 +10,7 @@
 namespace cairn::storage {
 namespace {
 
-/// A running database replaces only a manifest that is larger than this (BaseOptions).
+/// A running database never replaces a manifest smaller than this (see BaseOptions).
 constexpr std::uint64_t kSmallManifestBytes = std::uint64_t{4} << 20;
 constexpr std::size_t kMaxCurrentBytes = 64;
 
@@ -49,15 +49,15 @@ struct IncarnationReader final : rocksdb::WriteBatch::Handler {
 
 }  // namespace
 
-// An open writes a manifest, names it in CURRENT, and then writes an options file, with rising numbers. So a
-// crash can leave a manifest that is newer than the current one, but no options file after that manifest.
+// An open writes a manifest, names it in CURRENT, and then writes an options file, with increasing
+// numbers. So a crash can leave a manifest newer than CURRENT's, but no options file after it.
 Status CheckNotMixed(const std::string& directory) {
   const std::string path = directory + "/ledger/";
   const auto names = ListNames(path);
   const auto text = ReadSmallFile(path + "CURRENT", kMaxCurrentBytes);
   const std::string current = text.ok() ? text->substr(0, text->find('\n')) : "";
   const std::uint64_t number = NumberAfter("MANIFEST-", current);
-  // RocksDB begins again at manifest 1, beside the old files, if CURRENT was lost.
+  // If CURRENT was lost, RocksDB starts again with manifest 1 next to the old files.
   if (!names.ok() || number <= 1) {
     return Status::Ok();
   }
@@ -87,7 +87,7 @@ rocksdb::WalFilter::WalProcessingOption LogOrderCheck::LogRecordFound(
   if (log != log_) {
     IncarnationReader head;
     batch.Iterate(&head).PermitUncheckedError();
-    // A gap alone may be rot, and a new incarnation alone may be a node that rejoins.
+    // A gap alone may be bit rot, and a new incarnation alone may be a node that rejoins.
     const bool is_foreign = sequence > next_sequence_ && has_seen_guarded_ &&
                             head.incarnation.value_or(guarded_) != guarded_;
     status_ = repeats || is_foreign ? MixedFiles(directory_, log_, log) : status_;

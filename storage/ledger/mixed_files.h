@@ -1,7 +1,8 @@
 #pragma once
-// Detects a data directory into which another one was copied. The copy replaces the files that both have,
-// such as CURRENT, and leaves the others, which RocksDB would then replay or delete. Only evidence that no
-// crash, power loss or rot can produce counts. Errors are kUsage, so that no salvage changes the directory.
+// Detects that one data directory was copied over another. The copy replaces the files that both
+// have, such as CURRENT, and leaves the others, which RocksDB would then replay or delete. The
+// checks use only evidence that no crash, power loss or bit rot can produce. They return kUsage, so
+// that no salvage changes the directory.
 
 #include <cstdint>
 #include <optional>
@@ -13,12 +14,12 @@
 
 namespace cairn::storage {
 
-/// Checks the file names in ledger/, if it can read them. A state needs no such check: it replays no log,
-/// and a start rebuilds it unless it belongs to the chain.
+/// Checks the file names in `directory`/ledger, and returns OK if they can't be read. The state
+/// needs no such check: it replays no log, and startup rebuilds it unless it matches the chain.
 Status CheckNotMixed(const std::string& directory);
 
-/// Checks the ledger's logs while RocksDB opens it, and fails the open before a sequence number repeats,
-/// which would abort the process. RocksDB does not use the filter after the open.
+/// Checks the ledger's logs while RocksDB opens it, and fails the open before a repeated sequence
+/// number can abort the process. RocksDB does not use the filter after the open.
 class LogOrderCheck final : public rocksdb::WalFilter {
  public:
   LogOrderCheck(std::string directory, const std::optional<GuardRecord>& guard);
@@ -28,14 +29,14 @@ class LogOrderCheck final : public rocksdb::WalFilter {
                                      const rocksdb::WriteBatch& batch,
                                      rocksdb::WriteBatch* replacement, bool* replaces) override;
 
-  /// Returns an error if two logs come from different ledgers. Disorder within one log is damage instead.
+  /// Returns kUsage if two logs come from different ledgers. Disorder within a log is damage.
   [[nodiscard]] const Status& status() const { return status_; }
   /// Returns true if the first batch of a log has its head outside the default column family.
   [[nodiscard]] bool has_seen_moved_head() const { return has_seen_moved_head_; }
 
  private:
   std::string directory_;
-  Incarnation guarded_;  // The incarnation in the guard, or 0 if the guard names none.
+  Incarnation guarded_;  // 0 if the guard names none.
   std::string log_;
   bool has_seen_guarded_ = false;
   bool has_seen_moved_head_ = false;

@@ -13,10 +13,10 @@ using rocksdb::IOStatus;
 // The size of a record with about 40 puts of 100 bytes.
 constexpr std::size_t kSmallRecord = std::size_t{8} << 10;
 constexpr std::uint64_t kZerosAhead = std::uint64_t{128} << 10;
-// RocksDB reserves space for a whole log at once: 35 MiB for an empty node.
+// By default RocksDB reserves space for a whole log at once: 35 MiB for an empty node.
 constexpr std::size_t kMostReserved = std::size_t{2} << 20;
-// Zeros are written page by page. The kernel may keep a larger write as one large page, and then
-// counts all of it as written whenever a record touches it.
+// Zeros are written page by page. The kernel may cache a larger write as one large page, and then
+// counts all of it as dirty whenever a record touches it.
 constexpr std::size_t kPage = 4096;
 constexpr std::array<char, kPage> kZeros{};
 
@@ -58,7 +58,7 @@ class PreallocatedLog final : public rocksdb::FSWritableFileOwnerWrapper {
       const IOStatus status =
           PositionedAppend(rocksdb::Slice(kZeros.data(), count), room_, options, context);
       if (!status.ok()) {
-        // The record itself is written. Without zeros behind it, the next record is appended.
+        // The record itself is written. Without zeros after it, the next record is appended.
         return status.IsNoSpace() ? IOStatus::OK() : status;
       }
       room_ += count;
@@ -66,8 +66,8 @@ class PreallocatedLog final : public rocksdb::FSWritableFileOwnerWrapper {
     return IOStatus::OK();
   }
 
-  std::uint64_t end_ = 0;   // The end of the records.
-  std::uint64_t room_ = 0;  // The end of the zeros behind them.
+  std::uint64_t end_ = 0;
+  std::uint64_t room_ = 0;
 };
 
 }  // namespace

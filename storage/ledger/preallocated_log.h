@@ -1,17 +1,16 @@
 #pragma once
-// A write-ahead log that writes small records over zeros, which were written ahead of them.
+// Speeds up syncs of the write-ahead log by writing small records over pre-written zeros.
 //
-// An appended record makes the file longer, and a sync must then also commit the new file size to
-// the file system's journal. That second write is the larger part of a small sync. A record that
-// overwrites zeros does not change the file size, and its disk blocks are already allocated. So the
-// first small record that goes beyond the zeros writes new zeros behind itself, which become
-// durable with it, and the next records overwrite them. Large records are appended: they would gain
-// little, and twice as much would be written for them.
+// Appending a record grows the file, so the sync must also commit the new size to the file system's
+// journal, which is most of the cost of a small sync. Overwriting zeros changes neither the size
+// nor the allocated blocks. So the first small record that passes the zeros writes more zeros after
+// itself, which its sync makes durable. Large records are simply appended: they would gain little,
+// and would be written twice.
 //
 // Beyond the zeros, disk space is reserved a few MiB at a time, not for the whole log at once.
 //
-// After a crash, a reader finds zeros from the last record to the end of the file; after a clean
-// close it finds nothing there. RocksDB takes a record of type 0 and length 0 for the end.
+// After a crash, zeros fill the file from the last record to its end; a clean close truncates them.
+// RocksDB treats a record of type 0 and length 0 as the end of the log.
 
 #include <memory>
 #include <string>
@@ -20,7 +19,7 @@
 
 namespace cairn::storage {
 
-/// Uses such logs for all new files whose names end in ".log". Other files are those of `below`.
+/// Preallocates every new file whose name ends in ".log", and passes other files to `inner`.
 class PreallocatedLogs final : public rocksdb::FileSystemWrapper {
  public:
   explicit PreallocatedLogs(const std::shared_ptr<rocksdb::FileSystem>& below)

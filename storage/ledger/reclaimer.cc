@@ -48,7 +48,7 @@ class PrunedBlockFilters final : public rocksdb::CompactionFilterFactory {
   std::shared_ptr<const std::atomic<Slot>> base_;
 };
 
-/// Whether a block from slot 1 up to below `base` is stored. Also true if that can't be read.
+/// Returns true if a block is stored in the slots [1, base), or if the read fails.
 bool HasBlockBelow(rocksdb::DB* db, Slot base) {
   rocksdb::ReadOptions options;
   options.fill_cache = false;
@@ -79,7 +79,7 @@ Status Reclaimer::Await() {
 }
 
 void Reclaimer::Work() {
-  const Slot base = waiting_.exchange(0);  // 0 if an earlier job has taken this round.
+  const Slot base = waiting_.exchange(0);  // 0 if an earlier job ran this round.
   if (base == 0 || stop_) {
     return;
   }
@@ -107,7 +107,8 @@ rocksdb::Status Reclaimer::Compact(Slot base) {
   options.exclusive_manual_compaction = false;
   options.canceled = &stop_;
   options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
-  // An automatic compaction may hold the free space, or copy pruned blocks to tables that this one skips.
+  // Retry, because an automatic compaction may hold the free space, or may copy pruned blocks to
+  // tables that the manual compaction skips.
   rocksdb::Status status;
   for (int attempt = 0; attempt < kReclaimAttempts && HasBlockBelow(db_, base); ++attempt) {
     const std::string end = BlockKey(base);

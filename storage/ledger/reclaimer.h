@@ -1,10 +1,10 @@
 #pragma once
-// Gives back the space of pruned blocks, in a thread of its own. The base is durable before a round
-// begins, and nobody reads below it. So a crash at any step leaves only garbage, and every start runs
-// another round.
+// Frees the disk space of pruned blocks on a background thread. The base is durable before a round
+// begins, and nothing reads below the base. So a crash at any step leaves only garbage, and every
+// startup runs another round. A round has three steps:
 //
 //   1 drop the tables that hold only pruned blocks          needs no free space
-//   2 compact the tables that still hold pruned blocks      rewrites those at the two ends of the range
+//   2 compact the tables that still hold pruned blocks      rewrites those at both ends
 //   3 delete the replaced tables                            waits for their readers
 //
 // Step 2 uses a compaction filter. A range tombstone would be an unsynced record in the log
@@ -26,10 +26,10 @@ namespace cairn::storage {
 
 class Reclaimer {
  public:
-  /// Turns the result of a round into the ledger's. Called on the reclaimer's thread.
+  /// Converts the result of a round to a Status. Called on the reclaimer's thread.
   using Report = std::function<Status(const rocksdb::Status&)>;
 
-  /// The filter that the database needs for step 2. `base` must never be ahead of the durable base.
+  /// Returns the compaction filter for step 2. `base` must never be ahead of the durable base.
   [[nodiscard]] static std::shared_ptr<rocksdb::CompactionFilterFactory> Filter(
       std::shared_ptr<const std::atomic<Slot>> base);
 
@@ -40,7 +40,7 @@ class Reclaimer {
   Reclaimer(const Reclaimer&) = delete;
   Reclaimer& operator=(const Reclaimer&) = delete;
 
-  /// Returns at once. The round replaces one that has not begun.
+  /// Schedules a round for the blocks below `base`, replacing any round that has not begun.
   void Begin(Slot base);
   /// Waits until no round is left, and returns the result of the last one.
   Status Await();
@@ -55,7 +55,7 @@ class Reclaimer {
   Report report_;
   std::atomic<bool> stop_ = false;
   std::atomic<Slot> waiting_ = 0;  // The base of the next round, or 0.
-  Status result_;                  // Belongs to the worker while it is busy.
+  Status result_;                  // Owned by the worker while it is busy.
   system::Worker worker_;          // Declared last: it uses the other members.
 };
 

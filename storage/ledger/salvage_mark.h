@@ -1,5 +1,5 @@
 #pragma once
-// The file that asks the next start of a node to salvage its ledger (salvage.h).
+// The salvage mark is a file that makes a node salvage its ledger at the next startup (salvage.h).
 
 #include <cstddef>
 #include <string>
@@ -8,13 +8,12 @@
 
 namespace cairn::storage {
 
-/// The file's name in the data directory. Its text gives the reason.
+/// The name of the file in the data directory. The file contains the reason.
 inline constexpr const char* kSalvageMark = "salvage";
-/// The limit of the text.
 inline constexpr std::size_t kMaxSalvageReasonBytes = std::size_t{64} << 10;
 
-/// Asks the next start, durably, to salvage the ledger. Called when a read, a check or a compaction
-/// meets damage. The process should end soon; the next one reports `reason`.
+/// Durably writes the mark. Called when a read, a check or a compaction finds damage. The process
+/// should exit soon; the next startup reports `reason`.
 Status MarkForSalvage(const std::string& directory, const std::string& reason);
 
 }  // namespace cairn::storage

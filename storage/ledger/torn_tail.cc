@@ -19,7 +19,7 @@ constexpr std::size_t kMaxNameBytes = std::size_t{64} << 10;
 
 std::string NameIn(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
-/// The files in which a power loss may tear a write: the newest log that is not empty, and the
+/// Returns the files in which a power loss may tear a write: the newest non-empty log, and the
 /// current manifest, which has the same format.
 Result<std::vector<std::string>> WrittenLast(const std::string& ledger) {
   Result<std::vector<std::string>> logs = ListFiles(ledger, ".log");
@@ -81,7 +81,7 @@ Result<std::vector<TornTail>> FindTornTails(const std::string& ledger) {
     const Result<std::string> bytes = ReadSmallFile(ledger + "/" + name, kMaxLogBytes);
     if (!bytes.ok()) {
       if (bytes.status().code() == Code::kNotFound) {
-        continue;  // The manifest is missing: the salvage handles that.
+        continue;  // The manifest is missing, which salvage handles.
       }
       return bytes.status();
     }

@@ -1,8 +1,7 @@
 #pragma once
-// What a power loss leaves of the write that was in progress: a torn end of the newest log or of
-// the current manifest. No other node was told of that write, so the file is sound without its end,
-// and every reader of a ledger ignores it. A start cuts the end off (open_or_salvage.h); read-only
-// operations (verify, recover) skip it.
+// Finds torn tails: the remains of an interrupted write at the end of the newest log or of the
+// current manifest. No other node has learned of that write, so the file is valid without its tail.
+// Startup truncates the tail (open_or_salvage.h); read-only commands (verify, recover) skip it.
 
 #include <map>
 #include <memory>
@@ -16,18 +15,18 @@ namespace cairn::storage {
 
 struct TornTail {
   std::string name;       ///< The file's name in the ledger's directory.
-  std::size_t sound = 0;  ///< The number of bytes before the torn write.
-  std::string end;        ///< The remaining bytes.
+  std::size_t sound = 0;  ///< The offset of the torn write.
+  std::string end;        ///< The rest of the file.
 };
 
-/// Describes the torn end of the file at `path`. Its bytes can't show whether a crash or rot has torn it.
+/// Describes the tail of the file at `path`. Its bytes can't distinguish a crash from bit rot.
 std::string DescribeTornTail(const std::string& path, const TornTail& tail);
 
-/// The torn ends in the ledger (the database's directory). A file whose synced data was lost is
-/// not among them. Other if a file can't be read.
+/// Returns the torn tails in `ledger_dir`, omitting any file that has lost synced data. Returns
+/// kOther if a file can't be read.
 Result<std::vector<TornTail>> FindTornTails(const std::string& ledger);
 
-/// The files of `below`, without their torn ends.
+/// Presents the files of `inner` as if their torn tails were truncated.
 class WithoutTornTails final : public rocksdb::FileSystemWrapper {
  public:
   WithoutTornTails(const std::shared_ptr<rocksdb::FileSystem>& below,

@@ -15,7 +15,7 @@ namespace {
 
 constexpr Micros kProgressInterval = 2 * kSecond;
 
-/// Returns true if the next line of progress is due, and then sets the time of the line after it.
+/// Returns true if a progress message is due, and then advances `next_log_time`.
 bool IsProgressDue(Micros* due) {
   const Micros now = system::MonotonicNow();
   if (now < *due) {
@@ -78,8 +78,8 @@ Status VerifyChain(const Ledger& ledger, const Say& log) {
 }
 
 std::uint64_t SpaceToRebuildState(const DataDirectory& directory, std::uint64_t placed_bytes) {
-  // The replay also writes values that later blocks replace. RocksDB keeps up to twice as much of this
-  // garbage as of live values (PartToCollect), but there is no more of it than the chain has.
+  // The replay also writes values that later blocks replace. RocksDB keeps up to twice as much of
+  // this garbage as of live values (PartToCollect), but never more than the chain contains.
   const std::uint64_t chain_bytes =
       BytesOfFiles(directory.Sub("ledger")) + BytesOfFiles(CheckpointFolder(directory.path()));
   return std::clamp(chain_bytes, placed_bytes, 3 * placed_bytes + kDiskReserveBytes);

@@ -1,7 +1,7 @@
 #pragma once
-// The steps of a start that convert the data directory of an older release. Releases up to 0.3 kept large
-// blocks outside RocksDB (storage/ledger/block_files.h), and large values outside the state
-// (placed_values.h). If there is nothing to migrate, these functions list one folder and read one row.
+// The startup steps that convert the data directory of an older release. Releases up to 0.3 kept
+// large blocks outside RocksDB (storage/ledger/block_files.h), and large values outside the state
+// (external_values.h). With nothing to migrate, the steps only list a folder and read one row.
 
 #include <cstdint>
 
@@ -15,14 +15,14 @@ namespace cairn::storage {
 /// Runs Ledger::MigrateBlockFiles, and logs its progress.
 [[nodiscard]] Status MigrateLedger(const DataDirectory& directory, Ledger* ledger, const Say& log);
 
-/// Returns the total length of the values that the state lacks. If there are none, it records that in
-/// the state, so that no later start looks for them.
+/// Returns the total size of the values that are stored outside the state. If there are none,
+/// updates the state's format version, so that later startups skip the scan.
 [[nodiscard]] Result<std::uint64_t> FindPlacedValues(State* state, const Say& log);
 
 /// Verifies all blocks from the base to the tip, except known holes. Returns kIntegrity for damage.
 [[nodiscard]] Status VerifyChain(const Ledger& ledger, const Say& log);
 
-/// Returns the free space that a rebuild of the state needs for `placed_bytes` of additional values.
+/// Returns the free bytes needed to rebuild the state with `external_bytes` of additional values.
 [[nodiscard]] std::uint64_t SpaceToRebuildState(const DataDirectory& directory,
                                                 std::uint64_t placed_bytes);
 

@@ -1,13 +1,13 @@
 // Moves the blocks of an older release's block files into RocksDB, one file at a time:
 //
-//   step                                      after a crash
-//   1 verify and write the file's blocks      the records still name the file; the next start repeats it
-//   2 flush them to a synced table            no record names the file; the next start deletes it
-//   3 delete the file                         the next start continues with the next file
-//   4 compact the slots that were rewritten   RocksDB compacts them later
+//   step                                     state after a crash
+//   1 verify and write the file's blocks     the records still name the file; startup repeats this
+//   2 flush them to a synced table           no record names the file; startup deletes it
+//   3 delete the file                        startup continues with the next file
+//   4 compact the rewritten slots            RocksDB compacts them later
 //
-// The writes bypass the log, because the file stays until the table is durable. They also leave out the
-// head: with it, each table would overlap all later blocks, and step 4 would rewrite them.
+// The writes bypass the log, because the file stays until the table is durable. They also omit the
+// head, which would make each table overlap all later blocks, so that step 4 would rewrite those.
 
 #include <algorithm>
 #include <charconv>

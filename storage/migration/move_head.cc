@@ -1,12 +1,12 @@
-// Moves the head and the holes to their own column family, because a table that contains the head overlaps
-// all later tables. Releases up to 0.4 had no such column family, and a new or salvaged ledger lacks it too:
+// Moves the head and the holes to their own column family, because a table with the head overlaps
+// all later tables. Ledgers of releases up to 0.4 lack this family, as do new and salvaged ledgers.
 //
-//   step                                                       after a crash
-//   1 create the column family                                 it is empty, and the old head counts
-//   2 one batch moves the head and the holes, and replaces     only the new head counts
-//     the old head with a marker
+//   step                                                     state after a crash
+//   1 create the column family                               it is empty; the old head is valid
+//   2 in one batch, move the head and the holes, and         only the new head is valid
+//     replace the old head with a marker
 //
-// The next start completes these steps.
+// After a crash, the next startup completes these steps.
 
 #include "storage/files/rocks.h"
 #include "storage/ledger/ledger_impl.h"

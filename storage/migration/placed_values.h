@@ -1,10 +1,11 @@
 #pragma once
-// Recognizes the states of older releases that lack large values. In format 5, a record (core/kv/record.h)
-// may be placed: instead of the value, it has the value's location in its block or in the base.
+// Recognizes states of older releases that keep large values externally. In format 5, a record
+// (core/kv/record.h) may hold the location of its value in a block or in the base instead:
 //
 //   location  u32 length | u32 offset in the encoded block | u64 XXH3 of the value
 //
-// Such a state must not be served. A start rebuilds it (migration.h), and verify compares it.
+// Such a state must not be served. Startup rebuilds it (migration.h), and verify can still compare
+// it with a replay.
 
 #include <cstdint>
 #include <functional>
@@ -14,12 +15,12 @@
 
 namespace cairn::storage {
 
-/// Returns the total length of the values that the state lacks. It reads all records if the state has
-/// format 5, and calls `tick` for each. Requires: kv::CheckFormat(state) is ok.
+/// Returns the total size of the external values. If the state has format 5, reads all records and
+/// calls `on_record` for each. Requires: kv::CheckFormat(state) is ok.
 [[nodiscard]] std::uint64_t PlacedBytes(
     const kv::Table& state, const std::function<void()>& tick = [] {});
 
-/// Returns true if `stored` is the placed form of `whole`. Both are records of keys of the store.
+/// Returns true if `stored` equals the key record `inline_record`, but with an external value.
 [[nodiscard]] bool IsPlacedFormOf(std::string_view stored, std::string_view whole);
 
 }  // namespace cairn::storage

@@ -31,8 +31,7 @@ BlockPtr ChainWalk::Next() {
 BlockPtr ChainWalk::Take(Slot slot) {
   BlockPtr block = find_(slot, expected_);
   if (block == nullptr && hole_ && expected_) {
-    // The run of linked blocks below the hole ends here. Any block that verifies may begin a new
-    // one.
+    // The run of linked blocks below the hole ends here. Any valid block may begin a new run.
     linked_ = 0;
     block = find_(slot, std::nullopt);
   }

@@ -1,6 +1,6 @@
 #pragma once
-// Walks through the chain for a salvage, from the tip down to the base and then to the genesis block,
-// and determines which blocks are right and which are missing. Pure: the caller provides the blocks.
+// Walks the chain for a salvage, from the tip down to the base and then to the genesis block, and
+// determines which blocks are valid and which are missing. It does no I/O of its own.
 
 #include <functional>
 #include <optional>
@@ -12,19 +12,19 @@
 
 namespace cairn::storage {
 
-/// The number of slots below a hole that are not trusted without a hash.
+/// The number of slots below a missing block that count as part of its hole (see salvage.h).
 inline constexpr Slot kDoubtfulSlots = 16;
 
 class ChainWalk {
  public:
-  /// The block of the slot with that hash, or without a hash any that verifies by itself; null if
-  /// there is none.
+  /// Returns the block at `slot` with this hash, or any valid block at `slot` if no hash is given.
+  /// Returns null if there is none.
   using Find = std::function<BlockPtr(Slot slot, const std::optional<Hash>& hash)>;
 
   ChainWalk(const HeadRecord& record, BlockPtr genesis, Find find);
 
-  /// The next lower block that belongs in the salvaged ledger, ending with the genesis block; null
-  /// when the walk is done.
+  /// Returns the next lower block of the salvaged ledger, ending with the genesis block. Returns
+  /// null when the walk is done.
   [[nodiscard]] BlockPtr Next();
 
   // These are valid when the walk is done.
@@ -39,11 +39,11 @@ class ChainWalk {
   BlockPtr genesis_;
   Find find_;
   Slot lowest_;  // The lowest slot above genesis that is not pruned.
-  Slot slot_;    // The next slot, if the walk is not done.
+  Slot slot_;
   bool done_ = false;
-  std::optional<Hash> expected_;       // The hash of the next block, if known.
-  std::optional<replica::Hole> hole_;  // The open hole; its first slot is not yet known.
-  Slot linked_ = 0;                    // The number of linked blocks so far below the open hole.
+  std::optional<Hash> expected_;
+  std::optional<replica::Hole> hole_;  // Its first slot is not yet known.
+  Slot linked_ = 0;                    // The length of the linked run below the open hole.
   std::vector<replica::Hole> holes_;
   std::uint64_t missing_ = 0;
 };

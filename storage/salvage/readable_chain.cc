@@ -63,7 +63,7 @@ void ReadableChain::Walk(Slot up_to) {
   });
   record_.head.tip = 0;
   record_.tip_hash = record_.genesis;
-  Slot above = 0;  // The lowest block so far.
+  Slot above = 0;  // The lowest slot so far.
   while (const BlockPtr block = walk.Next()) {
     if (block->slot() > up_to) {
       continue;

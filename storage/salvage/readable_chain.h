@@ -1,10 +1,10 @@
 #pragma once
-// The chain that is left in the files of a ledger, whatever state they are in: sound, damaged, in
-// quarantine/, or copied from a running node. For `cairn recover`; it changes nothing.
+// Gives `cairn recover` read-only access to the chain that is left in a ledger's files, whether
+// they are intact, damaged, quarantined, or copied from a running node.
 //
-// A node must know that it has lost nothing (salvage.h). An operator who recovers a cluster accepts a
-// loss, and wants every block that verifies. So this chain ends with the highest block that can be
-// read, whatever the head or a guard remembers.
+// A node must be sure that it has lost nothing (salvage.h), but an operator who recovers a cluster
+// accepts a loss and wants every valid block. So this chain ends at the highest readable block,
+// whatever tip the head or a guard records.
 
 #include <map>
 #include <memory>
@@ -22,13 +22,13 @@ class LedgerFragments;
 class ReadableChain {
  public:
   struct Options {
-    Hash genesis;  ///< Heads and blocks of other clusters are left out.
-    /// The ledger may have lost its newest head, so blocks that continue its tip are taken, too.
+    Hash genesis;  ///< Heads and blocks of other clusters are ignored.
+    /// Also includes blocks that extend the head's tip, in case the newest head is lost.
     bool beyond_the_head = false;
-    Slot up_to = ~Slot{0};  ///< Blocks above it are left out.
+    Slot up_to = ~Slot{0};  ///< Blocks above this slot are ignored.
   };
-  /// Reads and verifies all blocks in the database directory. NotFound if there is neither a head
-  /// nor a block; Other if something can't be read for a reason other than damage.
+  /// Reads and verifies all blocks in `ledger_dir`. Returns kNotFound if there is neither a head
+  /// nor a block, kUsage if a head has an unsupported version, and kOther after an I/O error.
   static Result<std::unique_ptr<ReadableChain>> Open(const std::string& ledger,
                                                      const Options& options);
   ~ReadableChain();
@@ -36,21 +36,22 @@ class ReadableChain {
   ReadableChain& operator=(const ReadableChain&) = delete;
 
   [[nodiscard]] const std::string& path() const { return path_; }
-  /// The newest readable head, with the tip of this chain, and no more decided than that. Node 0 if
-  /// no head can be read.
+  /// Returns the newest readable head, with its tip set to this chain's tip and `decided` capped at
+  /// that tip. Its `node` is 0 if no head is readable.
   [[nodiscard]] const HeadRecord& record() const { return record_; }
-  /// The tip as that head named it.
+  /// Returns the tip as the newest readable head recorded it.
   [[nodiscard]] Slot named_tip() const { return named_tip_; }
 
   struct Gap {
     Slot first = 0;
     Slot last = 0;
   };
-  /// The blocks from the base to the tip that can't be read, ascending.
+  /// Returns the unreadable slots between the base and the tip, in ascending order.
   [[nodiscard]] const std::vector<Gap>& gaps() const { return gaps_; }
-  /// The slot is lost, or lies so close below a lost one that its block may be one that was replaced.
+  /// Returns true if the slot is missing, or so close below a gap that its block may be stale.
   [[nodiscard]] bool InDoubt(Slot slot) const;
-  /// The verified block; null if it is pruned, in a gap or above the tip. Other if the disk can't be read.
+  /// Returns the verified block, or null if the slot is pruned, in a gap or above the tip. Returns
+  /// kOther after an I/O error.
   [[nodiscard]] Result<BlockPtr> Read(Slot slot) const;
 
  private:
@@ -64,8 +65,8 @@ class ReadableChain {
   Slot named_tip_ = 0;
   std::vector<Gap> gaps_;
   std::vector<replica::Hole> doubts_;
-  std::map<Slot, Hash>
-      hidden_;  // The right blocks of the slots at which another one is found first.
+  // The right hash for each slot at which a lookup without a hash finds another block first.
+  std::map<Slot, Hash> hidden_;
 };
 
 }  // namespace cairn::storage

@@ -95,7 +95,7 @@ class Builder {
   std::vector<std::string> tables_;
 };
 
-/// Chooses the head. If there is none, `forgotten` gets the reason.
+/// Returns the newest readable head of this node and incarnation, or else sets `lost_head_reason`.
 Result<std::optional<HeadRecord>> ChooseHead(const LedgerFragments& fragments,
                                              const std::string& ledger, const BlockPtr& genesis,
                                              const Ledger::Options& options,
@@ -125,7 +125,7 @@ Result<std::optional<HeadRecord>> ChooseHead(const LedgerFragments& fragments,
   return std::optional<HeadRecord>();
 }
 
-/// Whether the guard's copy of the head is the newest one that the ledger had (salvage.h).
+/// Returns true if the guard's copy is the newest head that the ledger ever had (see salvage.h).
 bool HasTheNewest(const GuardRecord& guard, const LedgerFragments& fragments) {
   if (!guard.copy) {
     return false;
@@ -135,7 +135,7 @@ bool HasTheNewest(const GuardRecord& guard, const LedgerFragments& fragments) {
          (fragments.head_hidden_in_table() && guard.at_start && guard.commits > readable);
 }
 
-/// Why this head may not be the newest; empty if it is.
+/// Returns the reason why `head` may not be the newest, or "" if it certainly is.
 std::string Doubt(const std::string& directory, const HeadRecord& head,
                   const Result<std::optional<GuardRecord>>& guard, bool lost_the_last) {
   const std::string ledger = directory + "/ledger";
@@ -158,7 +158,7 @@ std::string Doubt(const std::string& directory, const HeadRecord& head,
   return {};
 }
 
-/// The newest head that the ledger had. If that is not certain, `forgotten` gets the reason.
+/// Returns the newest head that the ledger had. Sets `lost_head_reason` if that is uncertain.
 Result<HeadRecord> NewestHead(const LedgerFragments& fragments, const std::string& directory,
                               const BlockPtr& genesis, const Ledger::Options& options,
                               std::string* forgotten) {
@@ -183,8 +183,8 @@ Result<HeadRecord> NewestHead(const LedgerFragments& fragments, const std::strin
   return readable->value_or(HeadRecord());
 }
 
-/// Repairs, a new era and a new base change the lifecycle and not the number of commits, so the head
-/// that counts as the newest may lack them.
+/// Merges the lifecycles of all heads with the same commit count into `record`. Repairs, a new era
+/// and a new base change the lifecycle but not the count, so the chosen head may lack them.
 void CompleteLifecycle(const LedgerFragments& fragments, const std::string& directory,
                        HeadRecord* record) {
   Lifecycle& lifecycle = record->lifecycle;
@@ -229,7 +229,7 @@ Status Swap(const std::string& directory, const AtStep& at_step, std::string* qu
   return status;
 }
 
-/// As Salvage, but after an error the new ledger may stand there half built.
+/// Like Salvage, but may leave a half-built ledger after an error.
 Result<Salvaged> TrySalvage(const std::string& directory, const BlockPtr& genesis,
                             const Ledger::Options& options, const AtStep& at_step) {
   const std::string ledger = directory + "/ledger";
@@ -261,7 +261,7 @@ Result<Salvaged> TrySalvage(const std::string& directory, const BlockPtr& genesi
     return refused;  // A block that was not found may still exist.
   }
   if (walk.missing() > 0 && record.head.tip == 1 && record.head.decided == 0) {
-    // No other node may have it, and no cluster forms while this one waits.
+    // Perhaps no other node has the block, and no cluster can form while this node waits for it.
     salvaged.forgotten =
         "the block of slot 1 in " + ledger + ", which is not decided, can't be read";
     const Status deleted = DeleteTree(building);
@@ -285,7 +285,7 @@ Result<Salvaged> Salvage(const std::string& directory, const BlockPtr& genesis,
                          const Ledger::Options& options, const AtStep& at_step) {
   Result<Salvaged> salvaged = TrySalvage(directory, genesis, options, at_step);
   if (!salvaged.ok()) {
-    (void)DeleteTree(directory + "/" + kBuilding);  // The disk may be full of it.
+    (void)DeleteTree(directory + "/" + kBuilding);  // It may have filled the disk.
   }
   return salvaged;
 }

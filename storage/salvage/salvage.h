@@ -1,40 +1,40 @@
 #pragma once
-// The salvage of a damaged ledger: builds a new ledger from everything that can still be read
-// (ledger_fragments.h) and verified. The old ledger is moved to quarantine/ unchanged.
+// Salvages a damaged ledger: builds a new one from everything that can still be read
+// (ledger_fragments.h) and verified, and moves the old one to quarantine/ unchanged.
 //
-// From the head down, each block must have the hash that the block above it names. So it does not
-// matter which files are damaged, nor how a damaged manifest presents the others: a block is right
-// or it is missing. A missing block becomes a hole, which other nodes fill. That holds for an
-// undecided block, too: the head names it by its hash, and the node does not vote until it has that
-// very block again (node/start/transfer_loop.h), so it then knows all that it had accepted.
+// From the head down, each block must have the hash that the block above it names. So a block is
+// either right or missing, no matter which files are damaged or what a damaged manifest says. A
+// missing block becomes a hole, which other nodes fill. This is safe even for an undecided block:
+// the head fixes its hash, and the node does not vote until it has fetched that same block
+// (node/start/transfer_loop.h), and so again knows all that it had accepted.
 //
-// The walk ends at the base. Pruned blocks that are still in the files are neither copied nor missed.
+// The walk ends at the base. Pruned blocks are neither copied nor counted as missing.
 //
-// Without its newest head this node can't tell what it has promised and accepted. It has forgotten:
-// the salvage changes nothing, and open_or_salvage.h gives the node a new incarnation (R7).
+// Without its newest head, a node does not know what it has promised and accepted. The salvage then
+// changes nothing, and open_or_salvage.h gives the node a new incarnation (R7).
 //
-// The newest head lies next to the newest block, and is often lost with it. The guard has a copy.
-// But few of its writes are synced, so by itself it says only what the ledger had at least. Its copy
-// counts where the ledger's files show that there was no more:
+// The newest head is stored next to the newest block, and is often lost with it. The guard has a
+// copy, but few of its writes are synced, so the copy alone is only a lower bound. It is used only
+// if the ledger's files show that no newer head existed:
 //   - the log ends with exactly one unreadable record, and the guard is one commit ahead of the
 //     record before it; or
-//   - the log is unused, damage hides the head of a table, and the guard was synced by the start
-//     that made the newest table.
+//   - the log is empty, damage hides the head of a table, and the guard was synced by the startup
+//     that wrote the newest table.
 //
-// Below a hole, no hash tells which block is right. A block there may have been accepted but never
-// decided, and then replaced by a block that is lost. But a leader has at most kMaxSlotsInFlight
-// undecided blocks in flight, so a run of such blocks is no longer than that. The kDoubtfulSlots
-// blocks below a hole, which are more, are kept but count as part of the hole. When the hole is
-// filled, their hashes are known again, and blocks that match are not fetched (Ledger::Commit).
+// Below a missing block, no hash identifies the right block. A block there may have been accepted,
+// never decided, and then replaced by a block that is lost. A leader has at most kMaxSlotsInFlight
+// undecided blocks, which limits a run of such stale blocks. So the next kSuspectSlots blocks, a
+// larger number, are kept but count as part of the hole. As the hole is filled, their hashes become
+// known, and blocks that match are not fetched (Ledger::Commit).
 //
-// The steps, and what a crash before each step leaves. Each step is durable before the next begins.
+// Each step is durable before the next begins:
 //
-//   1 build the new ledger in ledger.salvage     the old one as it was: the salvage starts again
-//   2 rename it to ledger.salvaged               the same
-//   3 move ledger to quarantine/ledger-N         the same
-//   4 rename ledger.salvaged to ledger           no ledger: FinishSalvage continues here, because
-//                                                ledger.salvaged is complete
-//   5 delete the file salvage, if it exists      a sound ledger that is salvaged once more
+//   step                                     state after a crash before the step
+//   1 build a new ledger in ledger.salvage   the old ledger is unchanged; the salvage restarts
+//   2 rename it to ledger.salvaged           the same
+//   3 move ledger to quarantine/ledger-N     the same
+//   4 rename ledger.salvaged to ledger       no ledger; FinishSalvage does this step
+//   5 delete the salvage mark, if any        a valid ledger, which is salvaged once more
 
 #include <functional>
 #include <string>
@@ -47,31 +47,30 @@
 
 namespace cairn::storage {
 
-/// Where a new ledger is being built, in the data directory. What stands there at a start is deleted.
+/// The subdirectory in which the new ledger is built. Startup deletes any leftover.
 inline constexpr const char* kBuilding = "ledger.salvage";
 
-/// Called with the name of each step before it begins. Tests examine what a crash would leave
-/// there.
+/// Called with the name of each step before it begins, so that tests can simulate a crash there.
 using AtStep = std::function<void(const std::string& step)>;
 
 struct Salvaged {
-  /// If not empty, this node has forgotten, and this sentence says why. Nothing was changed.
+  /// If not empty, the reason why the node's promises are lost (R7). Nothing was changed then.
   std::string forgotten;
   std::vector<replica::Hole> holes;
-  Slot decided = 0;           ///< By the head.
-  std::uint64_t missing = 0;  ///< Unreadable blocks. The other blocks in `holes` are in doubt.
-  std::vector<std::string> damaged;  ///< Absolute file names, each with the reason.
-  std::string quarantined;           ///< Where the old ledger is now.
+  Slot decided = 0;                  ///< According to the head.
+  std::uint64_t missing = 0;         ///< Unreadable blocks. The rest of `holes` is suspect.
+  std::vector<std::string> damaged;  ///< Absolute paths, each with the reason.
+  std::string quarantined;           ///< The new path of the old ledger.
 };
 
-/// Requires: no process has the directory's ledger open; options.node and .incarnation are those of
-/// the identity. Usage if the ledger belongs to another node or cluster or has another format
-/// version; Other if there is no room for the new ledger (about the size of the old one), or if the
-/// disk fails during a write.
+/// Salvages the ledger in the data directory. Returns kUsage if it belongs to another node or
+/// cluster or has another format version, and kOther if the disk fails or lacks space for the new
+/// ledger (about the size of the old one). Requires: no process has the ledger open, and
+/// options.node and options.incarnation match the directory's identity.
 Result<Salvaged> Salvage(const std::string& directory, const BlockPtr& genesis,
                          const Ledger::Options& options, const AtStep& at_step);
 
-/// Completes a salvage that a crash interrupted, or removes what it had begun.
+/// Completes or rolls back a salvage that a crash interrupted.
 Status FinishSalvage(const std::string& directory);
 
 }  // namespace cairn::storage
