@@ -98,15 +98,13 @@ Status Ledger::MigrateBlockFiles(
   if (files.empty()) {
     return Status::Ok();
   }
-  Status status = impl_->FindLocations(&files, [&] { progress(0, files.size()); });
+  CAIRN_RETURN_IF_ERROR(impl_->FindLocations(&files, [&] { progress(0, files.size()); }));
   std::size_t done = 0;
-  for (auto file = files.begin(); status.ok() && file != files.end(); ++file) {
-    status = impl_->MigrateFile(file->first, file->second);
-    if (status.ok()) {
-      progress(++done, files.size());
-    }
+  for (const auto& [file, slots] : files) {
+    CAIRN_RETURN_IF_ERROR(impl_->MigrateFile(file, slots));
+    progress(++done, files.size());
   }
-  return status;
+  return Status::Ok();
 }
 
 }  // namespace cairn::storage

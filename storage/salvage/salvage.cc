@@ -209,24 +209,19 @@ void CompleteLifecycle(const LedgerFragments& fragments, const std::string& dire
 Status Swap(const std::string& directory, const AtStep& at_step, std::string* quarantined) {
   const std::string built = directory + "/" + kBuilt;
   at_step("name the salvaged ledger");
-  Status status = MoveDurably(directory + "/" + kBuilding, built);
+  CAIRN_RETURN_IF_ERROR(MoveDurably(directory + "/" + kBuilding, built));
   const Result<bool> exists = Exists(directory + "/ledger");
-  status = status.ok() ? exists.status() : status;
-  if (status.ok() && exists.value()) {
+  CAIRN_RETURN_IF_ERROR(exists.status());
+  if (exists.value()) {
     at_step("move the damaged ledger");
     const Result<std::string> moved = MoveToQuarantine(directory, "ledger");
-    status = moved.status();
-    *quarantined = moved.ok() ? moved.value() : std::string();
+    CAIRN_RETURN_IF_ERROR(moved.status());
+    *quarantined = moved.value();
   }
-  if (status.ok()) {
-    at_step("put the salvaged ledger in its place");
-    status = MoveDurably(built, directory + "/ledger");
-  }
-  if (status.ok()) {
-    at_step("delete the mark");
-    status = DeleteDurably(directory + "/" + kSalvageMark);
-  }
-  return status;
+  at_step("put the salvaged ledger in its place");
+  CAIRN_RETURN_IF_ERROR(MoveDurably(built, directory + "/ledger"));
+  at_step("delete the mark");
+  return DeleteDurably(directory + "/" + kSalvageMark);
 }
 
 /// Like Salvage, but may leave a half-built ledger after an error.
@@ -257,9 +252,7 @@ Result<Salvaged> TrySalvage(const std::string& directory, const BlockPtr& genesi
     record.lifecycle.version = std::max(record.lifecycle.version, VersionNeeded(*block));
     CAIRN_RETURN_IF_ERROR(builder.Add(block));
   }
-  if (Status refused = fragments.Refused(); !refused.ok()) {
-    return refused;  // A block that was not found may still exist.
-  }
+  CAIRN_RETURN_IF_ERROR(fragments.Refused());  // A missing block may still exist.
   if (walk.missing() > 0 && record.head.tip == 1 && record.head.decided == 0) {
     // Perhaps no other node has the block, and no cluster can form while this node waits for it.
     salvaged.forgotten =
@@ -273,10 +266,10 @@ Result<Salvaged> TrySalvage(const std::string& directory, const BlockPtr& genesi
   for (const auto& [file, why] : fragments.damaged()) {
     salvaged.damaged.push_back(file + " (" + why + ")");
   }
-  Status status = builder.Finish(record, salvaged.holes);
-  status = status.ok() ? SyncFiles(building) : status;
-  status = status.ok() ? Swap(directory, at_step, &salvaged.quarantined) : status;
-  return status.ok() ? Result<Salvaged>(salvaged) : Result<Salvaged>(status);
+  CAIRN_RETURN_IF_ERROR(builder.Finish(record, salvaged.holes));
+  CAIRN_RETURN_IF_ERROR(SyncFiles(building));
+  CAIRN_RETURN_IF_ERROR(Swap(directory, at_step, &salvaged.quarantined));
+  return salvaged;
 }
 
 }  // namespace
