@@ -42,11 +42,11 @@ Status NotConfirmed(const ProvenList& trusted, const ProvenList& list) {
                                             "proof with --after"));
 }
 
-/// A2.
+/// Checks rule A2.
 Status CheckLists(const ProvenList& base, const Proof& proof, Proven* proven) {
   std::vector<ProvenList>& lists = proven->lists;
   const auto own = std::ranges::lower_bound(lists, base.slot, {}, &ProvenList::slot);
-  // A list of version 2 names only changed keys, so the same block can give other keys after a gap.
+  // A version 2 list names only changed keys, so after a gap the same block can yield other keys.
   const auto key_of = [](const auto& signer) { return std::pair(signer.first, signer.second.key); };
   if (own == lists.end() || own->hash != base.hash ||
       !std::ranges::equal(own->signers, base.signers, {}, key_of, key_of)) {
@@ -93,7 +93,7 @@ Result<Proven> Audit::Check(const Proof& proof) {
   if (trusted_.kept->head.head.origin != trusted_.cluster_key) {
     return Status::Integrity("the file that you have kept belongs to another cluster");
   }
-  // These recoveries only lead through the proof. CheckLists does not rely on them.
+  // The claimed recoveries only let CheckProof follow the legs. CheckLists does not trust them.
   Trusted claimed{trusted_.cluster_key, trusted_.recoveries};
   claimed.recoveries.merge(ClaimedBy(proof).recoveries);
   Result<Proven> checked = CheckProof(proof, claimed);
@@ -138,7 +138,7 @@ const Audit::Base& Audit::BaseOf(const Proven& proven) const {
   return bases_.begin()->second;
 }
 
-/// A1.
+/// Checks rule A1.
 Status Audit::CheckHistory(const Head& base, Proven* proven) const {
   const std::string size = std::to_string(base.size);
   const std::string head = "the head of " + size + " blocks";

@@ -1,14 +1,15 @@
 #pragma once
-// Checks proofs against a file that the auditor has verified and kept (`--after`). A proof holds only if:
+// Verifies proofs against an earlier proof file that the auditor has verified and kept (`--after`).
+// A proof is valid only if it meets two rules:
 //
-//   A1  Its history extends the kept head, by a consistency path in the proof.
-//   A2  It has the kept file's last list of signers. A majority of that list, or of a later list that was
-//       itself so confirmed, has signed a head with each later list. Earlier lists confirm nothing, and
-//       neither does an accepted recovery.
+//   A1  A consistency path in the proof shows that its history extends the kept head.
+//   A2  It contains the kept file's last signer list. For each later list, a head that covers it is
+//       signed by a majority of the kept list, or of a later list that was confirmed in this way.
+//       Earlier lists confirm nothing, and neither does an accepted recovery.
 //
-// CheckProof adds that a majority of the last list has signed the head and the statement. So a false proof
-// needs a majority of the kept list, or of a later true one. tests/proofs/adversary.py tries all other sets.
-// GroupParts (core/chain/demands.h) also applies both rules between each joined part and the part before it.
+// CheckProof also requires a majority of the last list to sign the head and the statement. A forger
+// therefore needs a majority of the kept list or of a later genuine list; tests/proofs/adversary.py
+// tries all other sets of keys. GroupParts (demands.h) applies both rules between adjacent parts.
 
 #include <cstdint>
 #include <map>
@@ -19,17 +20,18 @@ namespace cairn::chain {
 
 class Audit {
  public:
-  /// Requires: `trusted` has a kept file.
+  /// Requires: `trusted.kept_proof` is set.
   explicit Audit(Trusted trusted);
 
-  /// Checks a proof that was made after the kept file, or after a proof that this function has accepted.
-  /// Returns kIntegrity, with the next step, if it does not hold.
+  /// Verifies a proof that continues the kept file, or continues a proof that an earlier call
+  /// accepted. Returns kIntegrity, with advice for the user, if the proof is invalid.
   [[nodiscard]] Result<Proven> Check(const Proof& proof);
-  /// Returns the revision at which the kept file ends if it has the changes of this range, and otherwise 0.
+  /// Returns the first revision that the kept file does not cover, or 0 if that file is not a proof
+  /// of the changes in the key range [from, to).
   [[nodiscard]] Revision NextRevision(const std::string& from, const std::string& to) const;
 
  private:
-  /// What a later proof must continue.
+  /// A verified head and signer list that a later proof must continue.
   struct Base {
     Head head;
     ProvenList list;
@@ -39,7 +41,7 @@ class Audit {
   [[nodiscard]] Status CheckHistory(const Head& base, Proven* proven) const;
 
   Trusted trusted_;
-  std::map<std::uint64_t, Base> bases_;  // by the size of the head, each with its newest list
+  std::map<std::uint64_t, Base> bases_;  // by head size, each with its newest list
 };
 
 }  // namespace cairn::chain

@@ -12,13 +12,13 @@
 namespace cairn::chain {
 namespace {
 
-/// Half of what a double holds exactly: the other half is left for writes. The clock reaches it in 2112.
+/// Half the exact range of a double; the rest is left for writes. The clock reaches it in 2112.
 constexpr Micros kLatestSkip = Micros{1} << 52;
 /// The first revision with 15 digits.
 constexpr Revision kFirstLongRevision = 100'000'000'000'000;
 
 Result<Revision> BumpRevision(const Closing& closing, Revision bump) {
-  // The term then comes from the closing block, which pruning keeps only if it names signers.
+  // After a bump, etcd's term comes from the closing block, which is pruned unless it has signers.
   if (closing.signers.last == 0) {
     return Status::Usage("--bump-revision needs a chain with a cluster key. Leave the option out.");
   }
@@ -80,7 +80,7 @@ std::vector<Member> EntriesAt(Slot slot, const Members& before, std::vector<Memb
 
 Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros wall) {
   CAIRN_RETURN_IF_ERROR(CheckClock(wall, last.slot(), last.header.time));
-  const Micros time = wall - wall % kRevisionTick;  // TimeOfRevision gives exactly this.
+  const Micros time = wall - wall % kRevisionTick;  // so that TimeOfRevision is exact
   const Result<Revision> revision = closing.bump ? BumpRevision(closing, *closing.bump)
                                                  : RevisionFromClock(time, closing.highest);
   CAIRN_RETURN_IF_ERROR(revision.status());

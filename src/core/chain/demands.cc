@@ -49,8 +49,8 @@ Status DifferentRevisions(Revision one, Revision other) {
                            " and " + std::to_string(other));
 }
 
-/// Two proofs may both extend the kept head and still exclude each other, so each must extend the last.
-/// The same goes for the keys: the part before may show that the kept file's keys are retired.
+/// Two proofs can both extend the kept head and still conflict, so each part must extend the
+/// previous part. Likewise, the previous part may show that the kept file's keys are retired.
 Status CheckJoint(const Proven& before, const Proven& part) {
   const Revision revision = before.statement->question.revision;
   if (NextOf(&before) != Cursor() && revision != part.statement->question.revision) {
@@ -100,7 +100,7 @@ Cursor EndOf(const Proven* part) {
   return NextOf(part) != Cursor() ? NextOf(part) : Cursor({}, {LastRevision(part) + 1, 0});
 }
 
-/// Returns true if the parts cover each repeat's start, and show its changes, restore and new keys.
+/// Returns true if the parts cover each repeat's start and show its changes, restore and new keys.
 bool RepeatsAddNothing(const ProofGroup& group) {
   std::set<std::tuple<Revision, std::string_view, Hash>> shown;
   for (const Proven* part : group.parts) {
@@ -127,7 +127,7 @@ bool RepeatsAddNothing(const ProofGroup& group) {
   });
 }
 
-/// A job that runs twice makes overlapping proofs, so this follows the joints back from the last proof.
+/// A job that runs twice yields overlapping proofs, so this links parts backward from the last one.
 ProofGroup GroupAudit(const Parts& family) {
   Parts by_end = family;
   std::ranges::stable_sort(
@@ -145,7 +145,7 @@ ProofGroup GroupAudit(const Parts& family) {
              : ProofGroup{family, CheckSequence(family)};
 }
 
-/// Adds the groups of proofs whose ranges end at the same key. They are sorted by their start.
+/// Groups proofs whose ranges end at the same key. Requires: they are sorted by their start.
 void GroupFamily(const Parts& family, std::vector<ProofGroup>* groups) {
   if (family.size() > 1 && IsAuditOfChanges(family.front())) {
     groups->push_back(GroupAudit(family));
@@ -181,7 +181,7 @@ void GroupFamily(const Parts& family, std::vector<ProofGroup>* groups) {
 
 Status CheckNewest(const Demands& demands, const ProofGroup& group) {
   for (const Proven* part : group.LastProof()) {
-    // The remembered head sets `retired` without `is_older`. That must not fail an old audit.
+    // The client's saved head sets `retired_at` but not `is_older`. An old audit must still pass.
     const bool needs_current_keys = part->is_older || (demands.newest && !part->continued);
     if (const Status status = CheckNotRecovered(*part);
         !status.ok() || (part->retired != 0 && needs_current_keys)) {
@@ -225,7 +225,7 @@ bool IsAccepted(const Demands& demands, const RevisionGap& gap) {
   });
 }
 
-/// A statement does not show where the revisions resume, so this names the first change after the restore.
+/// Statements don't show where revisions resume, so this suggests the first post-restore change.
 std::string AdviceAfterRestore(const ProofGroup& group, Revision restored) {
   Revision first = group.parts.back()->statement->question.revision + 1;
   for (const Proven* part : group.parts) {
@@ -340,7 +340,7 @@ std::vector<ProofGroup> GroupParts(const Parts& proofs) {
     }
   }
   for (auto& [range, family] : families) {
-    // In an audit, a span without revisions begins where the next one does.
+    // In an audit, an empty span starts where the next span does, so the end breaks ties.
     std::ranges::stable_sort(family, {}, [](const Proven* part) {
       using End = std::tuple<Revision, std::uint64_t, std::uint64_t>;
       return std::pair(StartOf(part), part->continued ? End(part->statement->question.revision,

@@ -1,5 +1,6 @@
 #pragma once
-// Joins the parts of a range, and checks that verified proofs answer the user's question.
+// Groups the parts of multi-part proofs, and checks that verified proofs show what the user demands
+// (--newest, --absent and so on). A genuine proof may still answer a different question.
 
 #include <optional>
 #include <set>
@@ -12,15 +13,15 @@
 
 namespace cairn::chain {
 
-/// The first and the last of some revisions.
+/// An inclusive range of revisions.
 using RevisionGap = std::pair<Revision, Revision>;
 
-/// One proof, or the parts of one range in their order. They get one verdict. In an audit
-/// (core/chain/audit.h), all proofs of the changes of one range form one group.
+/// A single proof, or the ordered parts of one key range, which pass or fail together. In an audit
+/// (audit.h), all proofs of one range's changes form one group. The proofs are not owned.
 struct ProofGroup {
   std::vector<const Proven*> parts;
-  Status status = {};  ///< kIntegrity if a part is missing, repeated or of another revision.
-  /// Proofs from a repeated run of an audit job. `parts` show all their changes, so no demand judges them.
+  Status status = {};  ///< kIntegrity if a part is missing, repeated or at another revision.
+  /// Proofs from reruns of an audit job. `parts` show all their changes, so demands ignore them.
   std::vector<const Proven*> repeats = {};
 
   /// Returns the parts, followed by the repeats.
@@ -29,33 +30,36 @@ struct ProofGroup {
   [[nodiscard]] std::span<const Proven* const> LastProof() const;
   /// Returns the revisions that an audit skips between two proofs, or after its kept file.
   [[nodiscard]] std::vector<RevisionGap> Gaps() const;
-  /// Returns all deletes, and all puts of keys that an earlier event has.
+  /// Returns the events that delete a key or overwrite the key of an earlier event.
   [[nodiscard]] std::vector<const StatedEvent*> Rewrites() const;
   /// Returns the first revision after which a part reports a restore, or 0.
   [[nodiscard]] Revision SkippedAfter() const;
-  /// Returns true if the last proof shows entries or changes, and all its heads have a later revision.
+  /// Returns true if the last proof shows entries or changes at an older revision than its heads'.
   [[nodiscard]] bool IsOfThePast() const;
-  /// Returns true if the range goes on in a part that was not given.
+  /// Returns true if the parts do not form a complete range.
   [[nodiscard]] bool IsPartial() const;
 };
 /// Puts each proof into one group. The order of the proofs does not matter.
 [[nodiscard]] std::vector<ProofGroup> GroupParts(const std::vector<const Proven*>& proofs);
 
-/// Returns kIntegrity if a recovery has ended the proof's history, whose nodes can still sign new dates.
+/// Returns kIntegrity if a recovery has abandoned the proof's history or replaced its keys. The old
+/// nodes can still sign heads with fresh timestamps.
 [[nodiscard]] Status CheckNotRecovered(const Proven& proven);
 
+/// The user's demands, as set by the command-line flags of the same meaning.
 struct Demands {
   bool newest = false;
   std::optional<std::string> prefix = {};
   std::vector<std::string> absent = {};
   bool append_only = false;
-  std::optional<Revision> at = {};  ///< Without it, `absent` and `append_only` imply `newest`.
+  std::optional<Revision> at = {};  ///< If unset, `absent` and `append_only` imply `newest`.
   std::set<std::pair<Revision, std::string>> accepted_changes = {};  ///< Revisions and keys.
   std::vector<RevisionGap> accepted_gaps = {};
 };
-/// Returns kIntegrity if the group is broken or fails a demand, and kUsage if it is of the wrong kind.
+/// Returns kIntegrity if the group's status is an error or a demand is not met. Returns kUsage if a
+/// demand does not apply to this kind of proof.
 [[nodiscard]] Status CheckDemands(const Demands& demands, const ProofGroup& group);
-/// Returns the part that covers the key, if there is one, and otherwise any part.
+/// Returns the part that covers `key`, or an arbitrary part if none does.
 [[nodiscard]] const Proven& PartWithKey(const ProofGroup& group, std::string_view key);
 
 }  // namespace cairn::chain

@@ -1,5 +1,5 @@
 #pragma once
-// Keeps the receipt of one key from disclosing the other values of its transaction.
+// Redacts a receipt, so that the proof of one key does not disclose its transaction's other values.
 
 #include <string_view>
 
@@ -8,7 +8,7 @@
 namespace cairn::chain {
 
 /// If the receipt's request is a transaction with any value besides one put of `key`, replaces the
-/// transaction with its digest and returns true. The outcome still has the hash of each written value.
+/// transaction with its digest and returns true. The outcome still shows each written value's hash.
 bool HideOtherValues(std::string_view key, Proof* receipt);
 
 }  // namespace cairn::chain

@@ -1,5 +1,5 @@
 #pragma once
-// Signatures by Ed25519 (RFC 8032), by libsodium: only the .cc of this file knows that.
+// Wraps libsodium's Ed25519 signatures (RFC 8032), so that callers need not include libsodium.
 
 #include <array>
 #include <cstdint>
@@ -9,13 +9,13 @@
 
 namespace cairn::chain {
 
-/// The secret half of a key: 32 random bytes.
+/// A private key: 32 random bytes.
 using SignerSeed = std::array<std::uint8_t, 32>;
 using Signature = std::array<std::uint8_t, 64>;
 
 [[nodiscard]] SignerKey PublicHalf(const SignerSeed& seed);
 [[nodiscard]] Signature Sign(const SignerSeed& seed, std::string_view message);
-/// False for every signature by a weak key.
+/// Verifies a signature. Always returns false for a weak key (SignerKey::IsWeak).
 [[nodiscard]] bool IsSignedBy(const SignerKey& key, std::string_view message,
                               std::string_view signature);
 

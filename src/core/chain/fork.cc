@@ -14,7 +14,7 @@ constexpr std::string_view kForkLine = "cairn-fork@v1\n";
 constexpr std::string_view kOlder = "older ";
 constexpr std::string_view kNewer = "newer ";
 
-/// The proof in the line that begins with `name`; it is taken off the front of `file`.
+/// Parses the proof in the first line of `file`, which must start with `name`.
 Result<Proof> TakeProof(std::string_view name, std::string_view* file) {
   const std::size_t end = file->find('\n');
   const std::optional<std::string> bytes =

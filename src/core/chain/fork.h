@@ -1,6 +1,6 @@
 #pragma once
-// Compares heads of one cluster. Two heads that exclude each other are a fork: somebody rewrote the
-// history. Their proofs together are evidence that anybody can check:
+// Detects forks: two signed heads of one cluster that contradict each other, which means that the
+// history was rewritten. Their two proofs form an evidence file that anybody can verify:
 //
 //   cairn-fork@v1
 //   older <base64 of a proof file>
@@ -17,14 +17,15 @@
 namespace cairn::chain {
 
 enum class Kinship {
-  kSame,       ///< The two heads are one.
-  kContinues,  ///< The newer history begins with the older one.
-  kForked,     ///< They exclude each other.
+  kSame,       ///< The heads are equal.
+  kContinues,  ///< The older history is a prefix of the newer history.
+  kForked,     ///< The heads contradict each other.
   kUnknown,    ///< The newer proof does not show the root at the older size.
 };
-/// Both must be proven against one cluster key. Requires: `older` has no more blocks than `newer`.
+/// Compares the heads of two proofs that were verified with the same cluster key. Requires: `older`
+/// has no more blocks than `newer`.
 [[nodiscard]] Kinship Compare(const Proven& older, const Proven& newer);
-/// The members whose key signed both heads. If these form a fork, they signed two histories.
+/// Returns the members that signed both heads with the same key. In a fork, these are at fault.
 [[nodiscard]] std::vector<NodeId> SignersOfBoth(const Proven& one, const Proven& other);
 
 struct Fork {
@@ -32,7 +33,7 @@ struct Fork {
   Proof newer;
 };
 [[nodiscard]] std::string FormatFork(const Fork& fork);
-/// Integrity with a sentence if the bytes are not what FormatFork returns for some proofs.
+/// Parses the output of FormatFork. Returns kIntegrity for any other input.
 [[nodiscard]] Result<Fork> ParseFork(std::string_view file);
 
 }  // namespace cairn::chain

@@ -52,7 +52,7 @@ Result<Head> ParseHead(std::string_view text) {
   if (root && root->size() == head.root.bytes.size()) {
     std::ranges::copy(*root, head.root.bytes.begin());
   }
-  // A head has one form only: a signature is over its bytes.
+  // Signatures cover the exact bytes, so only the canonical form is valid.
   return FormatHead(head) == text ? Result<Head>(std::move(head))
                                   : Status::Integrity("a line of the head is malformed");
 }

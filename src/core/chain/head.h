@@ -1,12 +1,13 @@
 #pragma once
-// Heads of the history (core/chain/history_tree.h), as C2SP checkpoints: a signed note of three lines.
+// Formats, signs and verifies heads. A head identifies the history (history_tree.h) at one size. It
+// is a C2SP checkpoint, which is a signed note (note.h) of three lines:
 //
-//   <origin>            the cluster key: "cairn/" and the hash of the block that first names signers
+//   <origin>            the cluster key: "cairn/" and the hash of the first block with signers
 //   <size>              the head covers the blocks 0 … size - 1
 //   <base64 of root>
 //
-// A node signs a head with a time (C2SP, tlog-cosignature), under the name <origin>/<node>. Whoever
-// signs says: these are the decided blocks, I hold them, and no others were ever decided there.
+// A node signs a head with a timestamp (C2SP tlog-cosignature) under the name <origin>/<node>. It
+// thereby asserts that it holds these blocks, and that they alone were ever decided at these slots.
 
 #include <cstdint>
 #include <map>
@@ -29,19 +30,19 @@ struct Head {
   friend bool operator==(const Head&, const Head&) = default;
 };
 
-/// The three lines.
+/// Returns the three lines of the head, without signatures.
 [[nodiscard]] std::string FormatHead(const Head& head);
-/// Integrity with a sentence if the text is not what FormatHead returns for some head.
+/// Parses the output of FormatHead. Returns kIntegrity for any other input.
 [[nodiscard]] Result<Head> ParseHead(std::string_view text);
 
-/// The cluster key, for the hash of the block with the first kIdentify request.
+/// Returns the cluster key, given the hash of the block with the first kIdentify request.
 [[nodiscard]] std::string OriginOf(const Hash& block);
-/// Whether the text is such a key.
+/// Returns true if `text` has the form of a cluster key.
 [[nodiscard]] bool IsOrigin(std::string_view text);
 
 /// One node's signature of a head.
 struct Cosignature {
-  std::uint64_t seconds = 0;  ///< Since 1970, by the signer's clock.
+  std::uint64_t seconds = 0;  ///< Unix time by the signer's clock.
   Signature signature{};
 
   friend bool operator==(const Cosignature&, const Cosignature&) = default;
@@ -50,28 +51,29 @@ struct Cosignature {
 [[nodiscard]] bool IsCosignedBy(const SignerKey& key, const Head& head,
                                 const Cosignature& cosignature);
 
-/// Names a member to other programs; Text() gives its line for a policy of witnesses.
+/// Returns a member's identity for C2SP tools. Its Format() is the line for a witness policy.
 [[nodiscard]] Verifier VerifierOf(std::string_view origin, NodeId node, const SignerKey& key);
-/// The line of a cosignature in the note of a head.
+/// Returns the cosignature as a signature line for the head's note.
 [[nodiscard]] NoteSignature LineOf(const Verifier& signer, const Cosignature& cosignature);
-/// The line without a time that witnesses ask of a log, by the node that gathers the others.
+/// Returns the log's signature line, which has no timestamp and which witnesses require. The node
+/// that collects the cosignatures adds it.
 [[nodiscard]] NoteSignature LogLineOf(const Head& head, const SignerSeed& seed);
 
 struct SignedHead {
   Head head;
-  std::map<NodeId, std::uint64_t> signed_at;  ///< Of each node, in seconds since 1970.
+  std::map<NodeId, std::uint64_t> signed_at;  ///< Unix time of each node's signature.
 
-  /// The median: a minority of wrong clocks does not change it much. Requires: somebody signed.
+  /// Returns the median, which tolerates a minority of wrong clocks. Requires: a node has signed.
   [[nodiscard]] std::uint64_t Time() const;
 };
-/// Reads the note of a head and checks the signatures of `signers`; those of others have no effect.
-/// Integrity with a sentence if it is no head of `origin`, or if one of these signatures is wrong.
+/// Parses a head's note and verifies the signatures of `signers`, ignoring all others. Returns
+/// kIntegrity if it is not a head of `origin` or a signature is invalid. Does not check the quorum.
 [[nodiscard]] Result<SignedHead> OpenHead(std::string_view note, std::string_view origin,
                                           const Signers& signers);
-/// Integrity with a sentence if fewer than a majority of `signers` signed.
+/// Returns kIntegrity unless a majority of `signers` signed the head.
 [[nodiscard]] Status CheckQuorum(const SignedHead& head, const Signers& signers);
 
-/// Whether the note of a head has a right signature of this signer, who may be no member.
+/// Returns true if the head's note has a valid signature by `signer`, which need not be a member.
 [[nodiscard]] bool HasSignature(std::string_view note, const Verifier& signer);
 
 }  // namespace cairn::chain

@@ -11,7 +11,7 @@
 namespace cairn::chain {
 namespace {
 
-/// The root over a full subtree, from at most 128 entries of the level below it.
+/// Computes the root of a full subtree from at most 128 entries of one level.
 std::optional<Hash> RootOfFull(std::uint64_t begin, std::uint64_t width, const ReadLevel& read) {
   const int height = std::countr_zero(width);
   const int level = height / kLevelBits;

@@ -1,10 +1,10 @@
 #pragma once
-// The history: a Merkle tree (core/chain/merkle.h) whose entry number s is the hash of block s. Its root
-// at size n commits to the blocks 0 … n - 1, so one signed root proves any of them.
+// The history is a Merkle tree (merkle.h) whose leaf s is made from the hash of block s. Its root
+// at size n commits to the blocks [0, n), so one signed root can prove any of them.
 //
-// The hashes are kept in levels. Entry i of level L is the root over the leaves i * 256^L …
-// (i + 1) * 256^L - 1, so a level is a plain row of hashes that only grows, and 256 of them are a
-// tile of C2SP's tlog-tiles. All proofs, at every size so far, are computed from the levels.
+// The hashes are stored in levels. Entry i of level L is the root over the leaves [i * 256^L, (i +
+// 1) * 256^L), so each level is an append-only array, and 256 entries form a tile as in C2SP's
+// tlog-tiles. The levels suffice to compute any proof at any past size.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,45 +17,44 @@
 
 namespace cairn::chain {
 
-/// log2 of the leaves below one entry of level 1, and so on.
+/// Each entry of a level covers 2^kLevelBits entries of the level below.
 inline constexpr int kLevelBits = 8;
 
-/// Reads `count` entries of a level, from `first` on: 1 to 128 of them, never across the end of a
-/// tile. Fewer come back if they can't be read.
+/// Reads `count` entries (1 to 128, all in one tile) of a level, starting at `first`. Returns fewer
+/// entries if some can't be read.
 using ReadLevel =
     std::function<std::vector<Hash>(std::size_t level, std::uint64_t first, std::size_t count)>;
 
-/// The growing end of the history: a few hashes, enough to append blocks and to know the root.
+/// The right edge of the history: the few hashes needed to append blocks and compute the root.
 class HistoryTree {
  public:
-  /// An empty history.
   HistoryTree() = default;
-  /// The history of the first `size` blocks. Nothing if a hash can't be read.
+  /// Loads the history of the first `size` blocks. Returns nullopt if a hash can't be read.
   [[nodiscard]] static std::optional<HistoryTree> Resume(std::uint64_t size, const ReadLevel& read);
 
-  /// Appends the block at slot size(). Returns the next entry of each level that gets one, level 0
-  /// first: one hash, and in one of 256 cases two or more.
+  /// Appends the hash of the block at slot size(). Returns the new entries for the caller to store,
+  /// one per level from level 0 up. Only every 256th call returns more than one.
   std::vector<Hash> Append(const Hash& block);
-  /// The same for an entry of level 0, which is all that remains of a pruned block.
+  /// Like Append, but takes the level 0 entry, which is all that remains of a pruned block.
   std::vector<Hash> AppendLeaf(const Hash& leaf);
 
-  /// The number of blocks.
+  /// Returns the number of blocks.
   [[nodiscard]] std::uint64_t size() const { return size_; }
   [[nodiscard]] Hash Root() const;
 
  private:
   std::uint64_t size_ = 0;
-  std::vector<Hash> peaks_;  // the root of a full subtree for each bit of the size, largest first
+  std::vector<Hash> peaks_;  // one full subtree's root per set bit of size_, largest first
 };
 
-/// Entries that a level has in a history of `size` blocks.
+/// Returns the number of entries in a level of a history of `size` blocks.
 [[nodiscard]] constexpr std::uint64_t EntriesOf(std::size_t level, std::uint64_t size) {
   const std::size_t bits = level * kLevelBits;
   return bits < 64 ? size >> bits : 0;
 }
 
-/// The root over the blocks begin … end - 1, for the functions of core/chain/merkle_path.h. It reads at
-/// most two tiles a level. Requires: a subtree of a tree whose entries the levels have.
+/// Adapts `read` for the functions of merkle_path.h. Each call reads at most two tiles per level.
+/// Requires: each requested range is a subtree of a tree whose entries are in the levels.
 [[nodiscard]] SubtreeRoot FromLevels(ReadLevel read);
 
 }  // namespace cairn::chain

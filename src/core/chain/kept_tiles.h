@@ -1,7 +1,7 @@
 #pragma once
-// The tiles that remain of a history (core/chain/history_tree.h) whose cluster drops the hashes of pruned
-// blocks. At each level they are the tiles over some blocks, so the tile above a kept one is kept, too.
-// A proof reads only the tiles over its blocks, and over the newest block of each of its heads.
+// Describes which tiles of the history (history_tree.h) remain when a cluster drops the hashes of
+// pruned blocks. Every level keeps the tiles that cover a given set of blocks, so a kept tile's
+// parent is kept too. A proof reads only the tiles covering its blocks and each head's last block.
 
 #include <cstddef>
 #include <cstdint>
@@ -15,28 +15,28 @@ class KeptTiles {
  public:
   /// Keeps all tiles.
   KeptTiles() = default;
-  /// Keeps the tiles over the blocks up to `until`, over those from `from` on, and over the `pinned`
-  /// ones, which must ascend.
+  /// Keeps the tiles that cover the slots up to and including `until`, the `pinned` slots, and the
+  /// slots from `from` on. Requires: `pinned` is sorted.
   KeptTiles(Slot until, std::vector<Slot> pinned, Slot from);
 
-  /// The first kept tile of the level whose number is `tile` or greater.
+  /// Returns the number of the level's first kept tile at or after `tile`.
   [[nodiscard]] std::uint64_t Next(std::size_t level, std::uint64_t tile) const;
   [[nodiscard]] bool Has(std::size_t level, std::uint64_t tile) const {
     return Next(level, tile) == tile;
   }
-  /// Whether the tiles over this block are kept.
+  /// Returns true if the tiles that cover the block at `slot` are kept.
   [[nodiscard]] bool Covers(Slot slot) const;
-  /// All blocks from this slot on are covered.
+  /// Returns the slot from which on all blocks are covered.
   [[nodiscard]] Slot from() const { return from_; }
 
-  /// The tiles begin … end - 1 of a level.
+  /// The tiles [begin, end) of a level.
   struct Gap {
     std::uint64_t begin = 0;
     std::uint64_t end = 0;
 
     friend bool operator==(const Gap&, const Gap&) = default;
   };
-  /// The tiles of the level that are not kept, ascending.
+  /// Returns the level's ranges of dropped tiles, in ascending order.
   [[nodiscard]] std::vector<Gap> GapsOf(std::size_t level) const;
 
  private:

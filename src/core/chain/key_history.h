@@ -1,6 +1,6 @@
 #pragma once
-// All signing keys that a chain has named. Nodes, `cairn verify` and the reader of backups check each
-// line of a kept head (core/replica/proofs/heads.h) against them.
+// Collects all signing keys that a chain has ever recorded. Nodes, `cairn verify` and the backup
+// reader use them to check each signature of a stored head (core/replica/proofs/heads.h).
 
 #include <map>
 #include <set>
@@ -17,12 +17,12 @@ namespace cairn::chain {
 
 struct CheckedHead {
   Head head;
-  /// The note with its valid signatures only. It differs from the input if that is damaged.
+  /// The note with only its valid signatures. It differs from the input if the input is damaged.
   std::string note;
   std::set<std::pair<NodeId, SignerKey>> cosigners;
 
   [[nodiscard]] bool IsSignedByMajority(const SignerList& list) const;
-  /// Returns whether a majority of at least one of the lists has signed. The lists are in chain order.
+  /// Returns true if a majority of any list has signed. Requires: `lists` is in chain order.
   [[nodiscard]] bool IsSignedByAnyOf(std::span<const SignerList> lists) const;
 };
 
@@ -30,8 +30,8 @@ class KeyHistory {
  public:
   /// Adds the keys of a list. `origin` is the cluster key.
   void Add(const std::string& origin, const SignerList& list);
-  /// Verifies each signature once, however many lists there are. Returns kIntegrity if the bytes are not
-  /// the note of a head.
+  /// Verifies each signature of a head's note once, regardless of the number of lists. Returns
+  /// kIntegrity if `bytes` is not the note of a head.
   [[nodiscard]] Result<CheckedHead> Check(std::string_view bytes) const;
 
  private:

@@ -15,7 +15,7 @@ Signers CommonKeys(Signers one, const Signers& other) {
   return one;
 }
 
-/// Returns the first closing block of `one` that cuts the history of `other`, or null.
+/// Returns the first closing block in `restored` that cuts off the history of `other`, or null.
 const ProvenList* FindRestore(const Proven& one, const Proven& other) {
   const auto found = std::ranges::find_if(one.lists, [&other](const ProvenList& list) {
     return list.accepted && list.shares_block && other.Lacks(list.slot, list.hash);
@@ -25,8 +25,8 @@ const ProvenList* FindRestore(const Proven& one, const Proven& other) {
 
 enum class Confirmation : std::uint8_t { kNone, kByEarlierList, kByMajority };
 
-/// `keys` is the last list below the slot `end`. This counts signatures and does not compare lists, because
-/// a genuine proof for a client below cluster version 4 leaves out later lists too.
+/// `keys` is the last list below the slot `end`. Counts signatures instead of comparing lists,
+/// because a genuine proof for a client below cluster version 4 also omits later lists.
 Confirmation ConfirmationBy(const Signers& keys, Slot end, const Proof& proof,
                             const Proven& proven) {
   const auto later = std::ranges::lower_bound(proven.lists, end, {}, &ProvenList::slot);
@@ -37,14 +37,14 @@ Confirmation ConfirmationBy(const Signers& keys, Slot end, const Proof& proof,
     return head.ok() && CheckQuorum(head.value(), all).ok();
   };
   if (later != proven.lists.end()) {
-    // A genuine leg can pass several lists, so that only an earlier list confirms it. A forgery by
-    // members who were once a majority looks the same.
+    // A genuine leg can span several lists, so that only an earlier list confirms it. A forgery by
+    // a former majority looks the same.
     const Signers& earlier = proven.lists[later->confirmed_by].signers;
     return is_majority(keys, keys)                           ? Confirmation::kByMajority
            : is_majority(CommonKeys(earlier, keys), earlier) ? Confirmation::kByEarlierList
                                                              : Confirmation::kNone;
   }
-  // Anybody can copy the signatures of a true head, so those of the statement must be current too.
+  // Anybody can copy a genuine head's signatures, so the statement's signers must be current too.
   Signers current = CommonKeys(proven.signers, keys);
   std::erase_if(current, [&proof](const auto& signer) {
     return proof.statement && !proof.statement->signatures.contains(signer.first);
@@ -54,7 +54,7 @@ Confirmation ConfirmationBy(const Signers& keys, Slot end, const Proof& proof,
              : Confirmation::kNone;
 }
 
-/// Records the first change of keys after the proof's head. `next` is a list of the known head.
+/// Records the first key change after the proof's head. `next` points into `known.lists`.
 Status NoteRetirement(const Proven& known, std::vector<ProvenList>::const_iterator next,
                       bool has_restore, Proven* proven) {
   const auto change = std::find_if(next, known.lists.end(), [&](const ProvenList& list) {
@@ -69,7 +69,7 @@ Status NoteRetirement(const Proven& known, std::vector<ProvenList>::const_iterat
     proven->retired = change->slot;
     proven->retired_time = change->time;
   }
-  // The times of one history's blocks never decrease (R11), whatever the clocks show.
+  // Block times never decrease within one history (R11), whatever the clocks show.
   return has_restore || proven->block.time <= change->time
              ? Status::Ok()
              : Status::Integrity("its block is dated after its keys were retired at slot " +
@@ -99,7 +99,7 @@ Status CheckAgainstKnownHead(const Proven& known, const Proof& proof, Proven* pr
       unknown_recovery = &list;
     }
   }
-  // Of two restores that exclude each other, the later one is in use.
+  // Of two conflicting restores, the later restore is the one in use.
   if (restore != nullptr &&
       (unknown_recovery == nullptr || unknown_recovery->time <= restore->time)) {
     proven->abandoned = restore->slot;
@@ -109,7 +109,7 @@ Status CheckAgainstKnownHead(const Proven& known, const Proof& proof, Proven* pr
   }
   const auto next =
       std::ranges::lower_bound(known.lists, std::min(end, size), {}, &ProvenList::slot);
-  const ProvenList& current = *std::prev(next);  // Both begin with the list of the cluster key.
+  const ProvenList& current = *std::prev(next);  // Both proofs have the same first list.
   const bool has_gap = next != known.lists.end() && next->previous != current.slot;
   const Confirmation confirmation =
       has_gap ? Confirmation::kByMajority : ConfirmationBy(current.signers, end, proof, *proven);

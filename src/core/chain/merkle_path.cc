@@ -12,7 +12,7 @@ namespace {
 
 using std::string_view_literals::operator""sv;
 
-/// Appends a subtree's root; false if it can't be read.
+/// Returns false if the root could not be read.
 bool Add(const std::optional<Hash>& root, MerklePath* path) {
   if (root) {
     path->push_back(*root);
@@ -20,8 +20,8 @@ bool Add(const std::optional<Hash>& root, MerklePath* path) {
   return root.has_value();
 }
 
-/// RFC 9162, 2.1.4.1, for the leaves begin … end - 1. `known`: the verifier has the root of the
-/// older tree, because this subtree is that tree.
+/// Implements RFC 9162, section 2.1.4.1, for the leaves [begin, end). `known` is true while the
+/// range starts at leaf 0, so that it may be the older tree, whose root the verifier already has.
 bool AddConsistency(std::uint64_t old_size, std::uint64_t begin, std::uint64_t end, bool known,
                     const SubtreeRoot& root_of, MerklePath* path) {
   if (old_size == end) {
@@ -34,7 +34,7 @@ bool AddConsistency(std::uint64_t old_size, std::uint64_t begin, std::uint64_t e
                                   Add(root_of(begin, middle), path);
 }
 
-/// A place on the way up: a node's index in its level, and that of the last node there.
+/// A position on the way to the root: a node's index in its level, and that level's last index.
 struct Climb {
   std::uint64_t index;
   std::uint64_t last;
@@ -45,7 +45,7 @@ struct Climb {
     index >>= 1;
     last >>= 1;
   }
-  /// A last node without a right neighbour moves up unchanged, until it has a left one.
+  /// A last node without a right sibling moves up unchanged until it has a left sibling.
   void SkipEmptyLevels() {
     while (index != 0 && (index & 1) == 0) {
       Up();
@@ -127,8 +127,8 @@ bool Continues(std::uint64_t old_size, const Hash& old_root, std::uint64_t size,
   if (old_size == size) {
     return old_root == root;
   }
-  // Both roots grow from the largest subtree at the end of the older tree. If that is the whole
-  // older tree, the path leaves it out.
+  // Both roots are computed from the last full subtree of the older tree. The path omits that
+  // subtree if it is the whole older tree.
   const bool whole = std::has_single_bit(old_size);
   Hash older = whole ? old_root : path.front();
   Hash newer = older;

@@ -79,7 +79,7 @@ Result<std::vector<NoteSignature>> ParseSignatures(std::string_view text, std::s
 }
 
 Status CheckSignatureForm(const NoteSignature& signature) {
-  // These are the plus sign and all characters from U+0020 on with the Unicode property White_Space.
+  // The plus sign, and all characters from U+0020 on with the Unicode property White_Space.
   static constexpr std::array<std::string_view, 21> kForbidden = {
       "+",      " ",      "\xc2\x85", "\u00a0", "\u1680", "\u2000", "\u2001",
       "\u2002", "\u2003", "\u2004",   "\u2005", "\u2006", "\u2007", "\u2008",

@@ -1,10 +1,10 @@
 #pragma once
-// Signed notes (C2SP, signed-note): a text, an empty line, and a line for each signature:
+// Formats and parses C2SP signed notes: a text, an empty line, and one line per signature:
 //
 //   — <name> <base64 of the payload>       payload   4 bytes, key id | signature
 //
-// The key id is the beginning of SHA-256(name || 0x0A || type || key). A verifier key is one line
-// that names a signer to other programs: <name>+<key id in hexadecimal>+<base64 of type || key>.
+// The key id is a prefix of SHA-256(name || 0x0A || type || key). A verifier key identifies a
+// signer to C2SP tools in one line: <name>+<key id in hexadecimal>+<base64 of type || key>.
 
 #include <cstdint>
 #include <optional>
@@ -18,10 +18,10 @@
 namespace cairn::chain {
 
 inline constexpr std::size_t kKeyIdBytes = 4;
-/// The signature lines of a note. C2SP demands room for 16 signatures, and one may have 5 kB.
+/// Limit for all signature lines of a note. C2SP requires space for 16 signatures of up to 5 kB.
 inline constexpr std::size_t kMaxSignatureBytes = 256 * 1024;
 
-/// What is signed, and how: a part of the key id.
+/// The signature scheme, which is an input of the key id.
 enum class SignatureType : std::uint8_t {
   kPlain = 1,        ///< Ed25519 over the text.
   kCosignature = 4,  ///< Ed25519 over the text and a time (C2SP, tlog-cosignature).
@@ -42,27 +42,28 @@ struct Note {
 };
 
 [[nodiscard]] std::string FormatNote(const Note& note);
-/// Integrity with a sentence if the bytes are no signed note, or its signatures are too long.
+/// Returns kIntegrity if `bytes` is not a signed note or its signatures reach kMaxSignatureBytes.
 [[nodiscard]] Result<Note> ParseNote(std::string_view bytes);
-/// The signature lines alone, as witnesses send them: all lines of the text from `begin` on.
+/// Parses bare signature lines, as witnesses send them, from offset `begin` to the end of `text`.
 [[nodiscard]] Result<std::vector<NoteSignature>> ParseSignatures(std::string_view text,
                                                                  std::size_t begin = 0);
 
-/// Returns kIntegrity if C2SP forbids the line. The parser accepts such lines, because older releases wrote
-/// them into proofs.
+/// Returns kIntegrity if C2SP forbids the line. The parser accepts such lines, because older
+/// releases wrote them into proofs.
 [[nodiscard]] Status CheckSignatureForm(const NoteSignature& signature);
 
-/// Who signs under which name.
+/// A signer's name and public key.
 struct Verifier {
   std::string name;
   SignatureType type = SignatureType::kPlain;
   SignerKey key;
 
-  /// kKeyIdBytes long.
+  /// Returns kKeyIdBytes raw bytes.
   [[nodiscard]] std::string KeyId() const;
+  /// Returns the verifier key.
   [[nodiscard]] std::string Text() const;
 };
-/// Nothing if the text is not what Verifier::Text returns for some signer.
+/// Parses the output of Verifier::Format. Returns nullopt for any other input.
 [[nodiscard]] std::optional<Verifier> ParseVerifier(std::string_view text);
 
 }  // namespace cairn::chain

@@ -74,7 +74,7 @@ void Put(const ProofLeg& leg, Writer& w) {
   }
 }
 
-/// `steps_left`: that the limit still allows.
+/// `steps_left` is the number of steps that kMaxProofLegs still allows.
 ProofLeg TakeLeg(Reader& r, std::size_t* steps_left, bool* wrong) {
   ProofLeg leg{std::string(r.String()), TakePath(r), {}};
   const std::uint32_t steps = r.U32();
@@ -185,7 +185,7 @@ Status DecodeBody(std::string_view bytes, Proof* proof) {
                              : Status::Integrity("the second line of the proof is malformed");
 }
 
-/// Takes a line off the front, without its newline.
+/// Removes the first line from `text` and returns it without its newline.
 std::string_view TakeLine(std::string_view* text) {
   const std::size_t end = std::min(text->find('\n'), text->size());
   const std::string_view line = text->substr(0, end);
@@ -193,7 +193,7 @@ std::string_view TakeLine(std::string_view* text) {
   return line;
 }
 
-/// `line` is a part of the file.
+/// Requires: `line` is a view into `file`.
 Status Malformed(std::string_view file, std::string_view line, const std::string& which) {
   return Status::Integrity(text::MistakeIn(file,
                                            static_cast<std::size_t>(line.data() - file.data()),
@@ -202,7 +202,7 @@ Status Malformed(std::string_view file, std::string_view line, const std::string
                                                "has wrapped it, get the file as an attachment"));
 }
 
-/// Takes the lines before the head, which are a part of the file.
+/// Parses the lines before the head. Requires: `lines` is a view into `file`.
 Status ParseLines(std::string_view file, std::string_view lines, Proof* proof) {
   const std::string_view extra = TakeLine(&lines);
   const std::optional<std::string> body =
@@ -252,7 +252,7 @@ Result<Proof> ParseProof(std::string_view file) {
   proof.head = file.substr(end + 2);
   Status status = ParseLines(
       file, file.substr(kFirstLine.size(), end - std::min(end, kFirstLine.size())), &proof);
-  // Here a wrong line of the head is known by its number in the file.
+  // Parse the head's signatures here, so that an error reports the line number within the file.
   if (const std::size_t gap = file.find("\n\n", end + 2);
       status.ok() && gap != std::string_view::npos) {
     status = ParseSignatures(file, gap + 2).status();

@@ -47,13 +47,13 @@ Status CheckBlock(const Hash& hash, Slot slot, const MerklePath& path, const Hea
                                  std::to_string(head.size) + " blocks");
 }
 
-/// The value of the request that a step claims to show; empty if the step is malformed.
+/// Returns the unverified value of a step's request, or an empty string if the step is malformed.
 std::string ValueOf(const ProofStep& step) {
   Result<Request> request = DecodeRecord(step.request.record);
   return request.ok() && DecodeHeader(step.header).ok() ? std::move(request).value().value : "";
 }
 
-/// Of the lists that are recoveries, only that of a closing block (core/chain/closing.h) is not alone in its block.
+/// The closing block (closing.h) is the only recovery block that holds other requests too.
 bool IsClosing(const BlockHeader& recovery) { return recovery.request_count > 1; }
 
 std::optional<Recovery> RenewalIn(const ProofLeg& first) {
@@ -68,13 +68,13 @@ std::optional<Recovery> RenewalIn(const ProofLeg& first) {
              : std::nullopt;
 }
 
-/// Goes from the first signers to those of the last head.
+/// Verifies the legs in order, from the first signer list to the list of the last head.
 class Walk {
  public:
   explicit Walk(const Trusted& trusted) : trusted_(trusted) {}
 
   Status Take(const ProofLeg& leg, std::string_view note) {
-    std::size_t given = 0;  // steps whose hashes the user knows, so that they need no signatures
+    std::size_t given = 0;  // steps that the user trusts by hash, so they need no signatures
     Status status;
     if (signers_.last == 0) {
       if (leg.steps.empty() || OriginOf(Sha256(leg.steps.front().header)) != trusted_.cluster_key) {
@@ -105,7 +105,7 @@ class Walk {
     return status;
   }
 
-  /// All members as of the last head know its signers.
+  /// Checks that a majority of the final signer list has signed the last head too.
   Status Finish(std::string_view note) { return Open(note); }
 
   [[nodiscard]] const SignedHead& head() const { return head_; }
@@ -155,7 +155,7 @@ class Walk {
     return CheckQuorum(head_, signers_.signers);
   }
 
-  /// `next`: the step that would be a recovery, unless there is none or the user has named it.
+  /// `next` is the step that may be a recovery, or null if there is none or the user accepted it.
   Status Continue(const ProofLeg& leg, std::string_view note, const ProofStep* next) {
     const Head before = head_.head;
     if (Status status = Open(note); !status.ok()) {
@@ -171,7 +171,7 @@ class Walk {
                                          " blocks does not continue the one before it");
   }
 
-  /// Nobody vouches for the list of signers of a recovery.
+  /// No earlier key confirms a recovery, so if `step` is one, explains how to accept it.
   [[nodiscard]] Status WithAdvice(const Status& status, const ProofStep& step) const {
     if (!IsRecovery(signers_, ValueOf(step))) {
       return status;
@@ -203,7 +203,7 @@ class Walk {
 
 void CompareWithRecoveries(const Trusted& trusted, Proven* proven) {
   for (const auto& [slot, hash] : trusted.recoveries) {
-    // Earlier keys never confirm a closing block, unless they copy it into an invented history.
+    // Earlier keys confirm a closing block only if a forger copied it into an invented history.
     const auto own = std::ranges::find(proven->lists, hash, &ProvenList::hash);
     const bool is_copied = own != proven->lists.end() && own->shares_block && !own->accepted;
     if (proven->abandoned == 0 && (is_copied || proven->Lacks(slot, hash))) {
@@ -268,7 +268,7 @@ Trusted ClaimedBy(const Proof& proof) {
   if (!founders.ok()) {
     return claimed;
   }
-  // The number of signers matters only until a list regroups them, and so far it is the first one.
+  // The number of signers matters only until a list regroups them, and is constant until then.
   SignerList before = std::move(founders).value();
   for (const ProofLeg& leg : proof.legs) {
     const std::size_t place = &leg == &proof.legs.front() ? 1 : 0;
@@ -292,13 +292,13 @@ std::optional<Recovery> RenewalOf(const Proof& proof) {
 std::optional<Slot> RestoredBelow(const Proof& later, const Trusted& accepted, const Proof& earlier,
                                   const Proven& proven) {
   const Trusted before = ClaimedBy(earlier);
-  // A wrong clock may have dated the block in the future, but the signers saw it before they signed.
+  // A wrong clock may have dated the block in the future, but it existed when the head was signed.
   const Micros seen = std::min(proven.block.time, (proven.head.Time() + 1) * kSecond);
   for (const ProofLeg& leg : later.legs) {
     for (const ProofStep& step : leg.steps) {
       const BlockHeader block = DecodeHeader(step.header).value();
       const Recovery recovery{block.slot, Sha256(step.header)};
-      // Two restores may end at one slot. The time tells which one came first.
+      // Two restores may end at the same slot. The time shows which came first.
       if (accepted.recoveries.contains(recovery) && !before.recoveries.contains(recovery) &&
           IsClosing(block) && block.slot < proven.head.head.size && block.time > seen) {
         return block.slot - 1;

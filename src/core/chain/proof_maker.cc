@@ -45,8 +45,7 @@ Result<KnownHead> Read(const std::string& text) {
                    : head.status();
 }
 
-/// Counts the signatures of one list under heads. The signatures themselves were checked when they were
-/// gathered.
+/// Counts one list's signatures on a head. They were verified when they were collected.
 class SignerCount {
  public:
   SignerCount(std::string_view origin, const Signers& signers) {
@@ -82,10 +81,10 @@ RequestProof PlaceOf(const Block& block, std::uint32_t index, bool shown) {
 
 std::string HeaderOf(const Block& block) { return block.encoded.substr(0, kHeaderBytes); }
 
-/// Finds the way from the first signers to those of a head. CheckProof goes the same way.
+/// Builds the legs from the first signer list to the list of a head, as CheckProof verifies them.
 class LegMaker {
  public:
-  /// `heads`: the last one is that of the proof. The legs start at the last renewal below `start_below`.
+  /// `heads` ends with the proof's head. The legs start at the last renewal below `start_below`.
   LegMaker(const Archive& archive, std::vector<KnownHead> heads, Slot start_below)
       : archive_(archive), heads_(std::move(heads)), start_below_(start_below) {}
 
@@ -93,7 +92,7 @@ class LegMaker {
     CAIRN_RETURN_IF_ERROR(FindKeptList());
     std::vector<ProofLeg> legs;
     while (size_ < heads_.back().head.size) {
-      std::vector<const Block*> given;  // changes whose blocks the user knows
+      std::vector<const Block*> given;  // key changes that the user trusts by hash
       bool skips = false;
       if (known_ == 0 && !archive_.changes.empty()) {
         given.push_back(archive_.changes.front().get());
@@ -137,7 +136,7 @@ class LegMaker {
     return status;
   }
 
-  /// Moves on to the last renewal that the proof may start at. Returns false if there is none.
+  /// Skips to the last renewal that the proof may start at. Returns false if there is none.
   bool SkipToRenewal() {
     for (std::size_t i = archive_.changes.size(); i-- > known_;) {
       const BlockPtr& block = archive_.changes[i];
@@ -155,8 +154,8 @@ class LegMaker {
     return false;
   }
 
-  /// The largest head behind the present place that a majority of these signers signed, and also one
-  /// of the list `too` if the head covers that. A head that passes the auditor's list needs its majority too.
+  /// Returns the largest head beyond the current position that a majority of `list` signed, or
+  /// null. A head that covers `second_list` or the auditor's list also needs that list's majority.
   [[nodiscard]] const KnownHead* Farthest(const SignerList& list,
                                           const std::optional<SignerList>& too = {}) const {
     const std::uint64_t behind = std::max(size_, list.last);
@@ -173,8 +172,8 @@ class LegMaker {
     return nullptr;
   }
 
-  /// The next list, if it is marked as a recovery. The lost keys may be back, and vouch for it. But a
-  /// verifier who has accepted it judges the head of its leg by that list.
+  /// Returns the next list if it is flagged as a recovery. The lost keys may be back and confirm
+  /// it, but a verifier that has accepted the recovery checks the leg's head against the new list.
   [[nodiscard]] std::optional<SignerList> NextIfFlagged() const {
     if (known_ == archive_.changes.size()) {
       return std::nullopt;
@@ -185,7 +184,7 @@ class LegMaker {
                                          : std::nullopt;
   }
 
-  /// Goes on to the first recovery whose keys have signed a head. False if there is none.
+  /// Skips to the first recovery whose keys have signed a head. Returns false if there is none.
   bool Recover() {
     SignerList before = list_;
     for (std::size_t i = known_; i < archive_.changes.size(); ++i) {
@@ -263,18 +262,18 @@ class LegMaker {
   const Archive& archive_;
   const std::vector<KnownHead> heads_;
   const Slot start_below_;
-  std::uint64_t size_ = 0;  // of the last leg's head
-  std::size_t known_ = 0;   // changes that list_ has behind it
+  std::uint64_t size_ = 0;
+  std::size_t known_ = 0;  // index of the first key change that list_ does not reflect
   SignerList list_;
   SignerList kept_list_;  // as of the auditor's head; empty if there is none
   std::map<std::pair<Slot, Slot>, std::optional<Hash>> subtrees_;
 };
 
-/// A head of the size of a kept one takes that one's place in the proof, and so needs its signatures.
+/// A head replaces a stored head of the same size in the proof, so it needs those signatures too.
 void AddSignatures(const KnownHead& kept, KnownHead* head) {
   std::vector<NoteSignature>& lines = head->note.signatures;
   for (const NoteSignature& line : kept.note.signatures) {
-    // At one size a node has one key, and one line of the log is enough.
+    // At a given size each node has one key, and one log signature is enough.
     if (std::ranges::find(lines, line.name, &NoteSignature::name) == lines.end()) {
       lines.push_back(line);
     }
@@ -300,14 +299,14 @@ Status SetHeadAndLegs(const Archive& archive, KnownHead head, Slot start_below, 
   return Status::Ok();
 }
 
-/// Requires: `older` is not 0, and the archive has the hashes of its last block.
+/// Requires: `older` is not 0, and the source has the hashes for block `older - 1`.
 Result<OlderRoot> OlderRootOf(const Archive& archive, std::uint64_t older, std::uint64_t size) {
   const std::optional<Hash> root = archive.history(0, older);
   std::optional<MerklePath> path = ConsistencyPath(older, size, archive.history);
   return root && path ? Result<OlderRoot>({older, *root, std::move(*path)}) : Unreadable();
 }
 
-/// Completes a proof under this head. Its legs start at the last renewal below `start_below`.
+/// Completes a proof under `head`. Its legs start at the last renewal below `start_below`.
 Result<Proof> ProveUnder(const Archive& archive, Proof proof, const std::string& head,
                          Slot start_below) {
   const Result<KnownHead> known = Read(head);
@@ -325,7 +324,7 @@ Result<Proof> ProveUnder(const Archive& archive, Proof proof, const std::string&
     return Unreadable();
   }
   proof.path = std::move(*path);
-  // Without the path the proof is still of use: the verifier names the lack, and the auditor decides.
+  // The proof is useful even without the path: the verifier reports that, and the auditor decides.
   const std::uint64_t size = known->head.size;
   const bool has_path =
       archive.after != 0 && archive.after <= size && archive.tiles.Covers(archive.after - 1);

@@ -1,5 +1,5 @@
 #pragma once
-// Makes proofs (core/chain/proof.h) of what a node has.
+// Builds proofs (proof.h) from the blocks, hashes and signed heads that a node stores.
 
 #include <cstdint>
 #include <string>
@@ -13,34 +13,34 @@
 
 namespace cairn::chain {
 
-/// What a node keeps so that it can prove every block of its history.
+/// The data that a node keeps in order to prove any block of its history.
 struct Archive {
-  SubtreeRoot history;            ///< FromLevels (core/chain/history_tree.h).
+  SubtreeRoot history;            ///< From MakeSubtreeRootFn (history_tree.h).
   std::vector<BlockPtr> changes;  ///< The blocks with a kIdentify request, ascending.
-  /// Notes of heads, ascending: for each change after the first, one behind it that a majority of
-  /// the signers before it signed.
+  /// Notes of heads in ascending order. For each key change but the first, there is a later head
+  /// that a majority of the previous signers signed.
   std::vector<std::string> heads;
-  KeptTiles tiles = {};  ///< What `history` can read.
-  /// If not 0, proofs continue the auditor's head of this size (core/chain/audit.h).
+  KeptTiles tiles = {};  ///< The tiles that `history` can read.
+  /// If not 0, proofs continue the auditor's kept head of this size (audit.h).
   std::uint64_t after = 0;
 };
 
-/// Proves the request at `index` of a decided block. `shown`: with its value. `head`: a note that a
-/// majority of the present signers signed. Usage if the block has no such request, or the head does
-/// not cover the block; Unavailable if something that the proof needs is missing.
+/// Proves the request at `index` of a decided block, with its value if `shown` is true. `head` is a
+/// note signed by a majority of the current signers. Returns kUsage if there is no such request or
+/// the head does not cover the block, and kUnavailable if data for the proof is missing.
 [[nodiscard]] Result<Proof> ProveRequest(const Archive& archive, const Block& block,
                                          std::uint32_t index, bool shown, const std::string& head);
-/// The part of that proof that the block alone gives. Refresh adds the rest. Usage if the block has no
-/// such request.
+/// Builds the part of a receipt that needs only the block; RefreshProof completes it. Returns
+/// kUsage if the block has no such request.
 [[nodiscard]] Result<Proof> BeginReceipt(const Block& block, std::uint32_t index, bool shown);
-/// Proves a head by one of its blocks. `older`: also shows the root at this size, so that it can be
-/// compared with a head that somebody remembers; 0, or a size beyond the head: none. Compacted if the
-/// hashes for that size are dropped.
+/// Proves a head through one of its blocks. If `older` is between 1 and the head's size, the proof
+/// also shows the root at that size, for comparison with a saved head. Returns kCompacted if the
+/// hashes for that size were dropped.
 [[nodiscard]] Result<Proof> ProveHead(const Archive& archive, const Block& block,
                                       std::uint64_t older, const std::string& head);
-/// The same proof under a newer head. It needs the history only, not the block. Compacted if the hash of
-/// the block is dropped. The block of a renewal (core/chain/recovery.h) is proven under its kept head instead, by
-/// the lists before it.
+/// Rebuilds `proof` under a newer head, using only the history and not the block. Returns
+/// kCompacted if the block's hash was dropped. Outside an audit, a renewal's block (recovery.h) is
+/// instead proven under the first stored head that covers it, through the lists before the renewal.
 [[nodiscard]] Result<Proof> Refresh(const Archive& archive, Proof proof, const std::string& head);
 
 }  // namespace cairn::chain

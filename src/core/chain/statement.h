@@ -1,25 +1,27 @@
 #pragma once
-// Statements: the answer to one question about the store, under a head (core/chain/head.h). Each node computes
-// the answer from its own state, and a majority of the head's signers signs it (core/replica/proofs/statements.h).
+// Encodes and verifies statements. A statement answers one question about the store as of a head
+// (head.h). Each node computes the answer from its own state, and a majority of the head's signers
+// signs it (core/replica/proofs/statements.h).
 //
 //   body     u8 version=1 | u8 kind | outcome, entries or changes
 //   outcome  kind 1: u64 slot | u32 index | u64 revision, 0: no key changed | u32 count, changes
 //   change   u8 1, a put: key | SHA-256 of the value
 //            u8 2, a delete: key
 //            u8 3, several deletes: first key | last key | u64 count
-//   entries  kind 2: from | to | u64 revision | u64 revision of the head | next | u32 count, entries
+//   entries  kind 2: from | to | u64 revision | u64 head's revision | next | u32 count, entries
 //   entry    key | SHA-256 of the value | u64 created | u64 last written | u64 version | u64 lease
-//   changes  kind 3: from | to | u64 last revision | u64 revision of the head | position of the beginning |
+//   changes  kind 3: from | to | u64 last revision | u64 head's revision | start position |
 //            position of the next part, zeros: none | u64 skipped after | u32 count, events
 //   position u64 revision | u64 offset
 //   event    u8 1, a put, or 2, a delete | key | u64 revision | u64 time | 16 bytes, author |
 //            for a put: SHA-256 of the value
 //   signed   "cairn-statement/v1\n" | the head's three lines | base64(SHA-256(body)) | "\n"
 //
-// Numbers are little-endian, and a key is preceded by its length as a u32. The entries are all keys from
-// `from` on and before `to` (empty: no end). If `next` is not empty, they end before that key instead.
-// The events are all puts and deletes of such keys, from the beginning to the last revision or the next part.
-// They begin at revision 1, the empty store, only if nothing was pruned or imported.
+// Numbers are little-endian, and each key has a u32 length prefix. The entries are all keys in
+// [from, to), where an empty `to` means no limit; if `next` is not empty, they end before that key.
+// The events are all puts and deletes in that range, from the start position to the last revision
+// or the next part. They start at revision 1 (the empty store) only if nothing was pruned or
+// imported.
 
 #include <compare>
 #include <cstdint>
@@ -40,7 +42,7 @@ namespace cairn::chain {
 /// The most entries, changes or events in one statement.
 inline constexpr std::size_t kMaxStatedItems = 10'000;
 
-/// A position among the events of a key range. One revision can have more events than fit into a statement.
+/// A position among a key range's events. One revision's events may not fit into one statement.
 struct SpanPosition {
   Revision revision = 0;
   std::uint64_t offset = 0;  ///< The number of that revision's events before the position.
@@ -57,8 +59,8 @@ struct Question {
   // kEntries and kChanges: the range.
   std::string from = {};
   std::string to = {};
-  Revision revision = 0;    ///< 0: the revision of the head.
-  bool hash_only = false;   ///< The proof will have no values, so more entries fit. Not signed.
+  Revision revision = 0;    ///< 0 means the head's revision.
+  bool hash_only = false;   ///< Omits the values, so that more entries fit. Not signed.
   SpanPosition begin = {};  ///< kChanges: the span runs from here to `revision`.
 
   [[nodiscard]] bool Covers(std::string_view key) const {
@@ -71,7 +73,7 @@ struct StatedChange {
   enum class Kind : std::uint8_t { kPut = 1, kDelete = 2, kDeletes = 3 };
   Kind kind = Kind::kPut;
   std::string key = {};
-  Hash digest = {};         ///< kPut: of the value.
+  Hash digest = {};         ///< kPut: SHA-256 of the value.
   std::string last = {};    ///< kDeletes: `count` keys from `key` to `last` were deleted.
   std::uint64_t count = 0;  ///< kDeletes.
 
@@ -93,16 +95,16 @@ struct StatedEvent {
   bool is_delete = false;
   std::string key = {};
   Revision revision = 0;
-  Micros time = 0;  ///< Of the block.
+  Micros time = 0;  ///< The block's time.
   Author author = {};
-  Hash digest = {};  ///< Of a put's value.
+  Hash digest = {};  ///< SHA-256 of a put's value.
 
   friend bool operator==(const StatedEvent&, const StatedEvent&) = default;
 };
 
 struct Statement {
   Question question = {};  ///< Its revision is 0 only for an outcome.
-  /// For an outcome, the revision that the request has made, or 0. Otherwise that of the head.
+  /// For an outcome, the revision that the request created, or 0. Otherwise the head's revision.
   Revision revision = 0;
   std::vector<StatedChange> changes = {};
   std::vector<StatedEntry> entries = {};
@@ -118,11 +120,11 @@ struct Statement {
   friend bool operator==(const Statement&, const Statement&) = default;
 };
 
-/// A statement as a proof file holds it.
+/// A statement as it is stored in a proof file.
 struct SignedStatement {
   std::string body = {};
   std::map<NodeId, Signature> signatures = {};
-  /// One for each entry or event, in their order. That of a delete is empty.
+  /// One value per entry or event, in the same order. A delete has an empty value.
   std::optional<std::vector<std::string>> values = {};
 
   friend bool operator==(const SignedStatement&, const SignedStatement&) = default;
@@ -133,13 +135,14 @@ struct SignedStatement {
 [[nodiscard]] Result<Statement> DecodeStatement(std::string_view body);
 /// Returns the text that a node signs. `digest` is the SHA-256 of the body.
 [[nodiscard]] std::string TextToSign(const Head& head, const Hash& digest);
-/// Returns the statement if a majority of the signers has signed it under this head, and the values match.
+/// Decodes the statement. Returns kIntegrity if it is malformed, a signature is invalid, fewer than
+/// a majority of `signers` signed it under `head`, or a value does not match its digest.
 [[nodiscard]] Result<Statement> OpenStatement(const SignedStatement& stated, const Head& head,
                                               const Signers& signers);
 
-/// Returns the digest of the value that the statement shows for the key, or nothing if the request has
-/// deleted the key. Returns kNotFound if the request changed no key, or if the key is proven absent.
-/// Returns kIntegrity if the statement does not cover the key, and kUsage for a statement of changes.
+/// Returns the digest of the value that the statement shows for `key`, or nullopt if the request
+/// deleted the key. Returns kNotFound if the request changed no key or the key is proven absent,
+/// kIntegrity if the statement does not cover the key, and kUsage for a statement of changes.
 [[nodiscard]] Result<std::optional<Hash>> FindKey(const Statement& statement, std::string_view key);
 
 }  // namespace cairn::chain

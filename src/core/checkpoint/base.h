@@ -1,5 +1,5 @@
 #pragma once
-// A checkpoint as the base of a node's past.
+// Adapts a checkpoint file to kv::Base, so that reads of past revisions can use it.
 
 #include <utility>
 
@@ -9,7 +9,7 @@
 
 namespace cairn::checkpoint {
 
-/// The result keeps a copy of the reader. Errors: those of ReadRevision.
+/// Returns a base that holds a copy of `file`. Fails if ReadRevision fails.
 [[nodiscard]] inline Result<kv::Base> BaseOf(const FileReader& file) {
   const Result<Revision> revision = ReadRevision(file);
   CAIRN_RETURN_IF_ERROR(revision.status());

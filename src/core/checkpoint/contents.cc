@@ -19,12 +19,11 @@
 namespace cairn::checkpoint {
 namespace {
 
-// Each kind of row ends where the next letter begins.
 constexpr std::string_view kBlockRows = "B";
 constexpr std::string_view kBehindBlockRows = "C";
 constexpr std::string_view kTileRows = "T";
 constexpr std::string_view kBehindTileRows = "U";
-// The position begins with the format of the table. A file has 5 there, whichever format the state has.
+// The position row starts with the table's format. A file always has 5 there, whatever the state's.
 constexpr char kFormatOfTable = kv::kTableVersionWithPlaces;
 static_assert(kFormatOfTable == 5,
               "the digest covers this byte, so all releases must write the same");
@@ -38,7 +37,7 @@ std::string TileRowKey(std::size_t level, std::uint64_t number) {
   return std::string(kTileRows) + static_cast<char>(level) + OrderedU64(number);
 }
 
-/// The hashes that a tile has in the checkpoint at this slot; 0: there is no such tile.
+/// Returns the number of hashes in a tile of the checkpoint at `slot`, or 0 if it does not exist.
 std::size_t HashesOfTile(std::size_t level, std::uint64_t number, Slot slot) {
   const std::uint64_t entries = chain::EntriesOf(level, slot + 1);
   return number > entries / kTileHashes
@@ -72,7 +71,7 @@ Status NoCheckpoint(Code code, const Source& source, const std::string& why) {
   return {code, "a checkpoint is not possible at slot " + std::to_string(source.slot) + ": " + why};
 }
 
-/// The slot of the list of signers before the one in this block; 0: it is the first.
+/// Returns the slot of the signer list before this block's list, or 0 if this list is the first.
 std::optional<Slot> ListBefore(const Block& block) {
   for (const Request& request : block.requests) {
     if (NamesSigners(request)) {
@@ -112,8 +111,8 @@ Result<std::map<Slot, BlockPtr>> BlocksToKeep(const Source& source) {
   return blocks;
 }
 
-/// The tiles of the checkpoint at this slot, which has that row "p" and keeps those blocks. They follow from
-/// the chain alone, and each older checkpoint that can be a base has all of them that existed then.
+/// Returns the tiles to keep at `slot`, given row "p" and the kept blocks. They depend only on the
+/// chain, and every older checkpoint that can be a base has all of them that existed at its slot.
 std::optional<chain::KeptTiles> TilesToKeep(Slot slot, const std::optional<std::string>& row,
                                             std::vector<Slot> blocks) {
   const std::optional<kv::Retention> retention = row ? kv::DecodeRetention(*row) : kv::Retention{};
@@ -124,8 +123,8 @@ std::optional<chain::KeptTiles> TilesToKeep(Slot slot, const std::optional<std::
                           retention->policy.drop_hashes ? slot : retention->hashes_from);
 }
 
-/// One tile of the source. A whole one is compared with the entry above it, and the newest hash with
-/// the block: a checkpoint would keep damage of the history for ever.
+/// Checks a full tile against its entry in the level above, and the newest hash against its block,
+/// because a checkpoint would make damage to the history permanent.
 Result<std::vector<Hash>> TileOfSource(const Source& source, std::size_t level,
                                        std::uint64_t number, const Hash& newest) {
   const std::size_t count = HashesOfTile(level, number, source.slot);
@@ -216,7 +215,7 @@ Status WrongRow(const FileReader& file, std::string_view of) {
                            " has a wrong row of " + std::string(of));
 }
 
-/// Scans rows until `visit` returns false or finds a wrong one, for which it returns nothing.
+/// Scans rows until `visit` returns false, or returns nullopt to report a corrupt row.
 Status ScanKind(const FileReader& file, std::string_view from, std::string_view to,
                 std::string_view of, const std::function<std::optional<bool>(const Row&)>& visit) {
   std::optional<bool> goes_on = true;
@@ -420,7 +419,7 @@ Result<chain::HistoryTree> CheckHistory(const FileReader& file) {
   CAIRN_RETURN_IF_ERROR(blocks.status());
   const chain::ReadLevel levels = LevelsOf(file);
   auto block = blocks->begin();
-  Tile above;  // no tile of level 0 is above another one
+  Tile above;  // cached parent tile; level 0 means none
   bool fits = true;
   const Status read = ScanTiles(file, [&](const Tile& tile) {
     for (;

@@ -1,14 +1,16 @@
 #pragma once
-// What the rows of a checkpoint at slot c hold: all that a node needs of the blocks up to c.
+// Writes and reads the contents of a checkpoint at slot c: everything that a node needs from the
+// blocks up to c. Each row (part.h) has one of these keys, and the given data in its head:
 //
-//   "B" slot (8, BE)             head: an encoded block. Blocks 0, 1 and c, and those that name signers
-//   "T" u8 level, tile (8, BE)   head: 1 to 256 hashes of that level of the history of c + 1 blocks.
-//                                If the cluster drops hashes, the row "p" says which tiles are left out
-//   "k" key                      head: the record's head (core/kv/record.h) without its flags; the whole value
-//   any other key of the table   head: what the table has (core/kv/state_machine.h). The rows "e" are left out
+//   "B" slot (8, BE)            An encoded block: blocks 0, 1 and c, and those that name signers.
+//   "T" u8 level, tile (8, BE)  1 to 256 hashes of that level of the history of c + 1 blocks. If
+//                               the cluster drops hashes, row "p" determines the omitted tiles.
+//   "k" key                     The record's head (core/kv/record.h) without its flags. The row's
+//                               value is the key's whole value.
+//   any other table key         The table's bytes (core/kv/state_machine.h), except for "e" rows.
 //
-// Equal chains give equal files, byte for byte. Memory does not grow with the rows. The functions that
-// read return Integrity if a part is damaged, or if a row is not what its key says.
+// Equal chains give identical files. Memory use does not grow with the number of rows. The read
+// functions return kIntegrity if a part is damaged or a row does not match its key.
 
 #include <cstddef>
 #include <cstdint>
@@ -27,53 +29,53 @@
 
 namespace cairn::checkpoint {
 
-/// From what a checkpoint is made.
+/// The inputs for writing a checkpoint.
 struct Source {
-  Slot slot = 0;  ///< 1 at least.
+  Slot slot = 0;  ///< At least 1.
   /// The state right after the block at `slot`.
   const kv::TableView* table = nullptr;
-  /// Gives a decided block. Those below an older base come from that base (ReadBlock).
+  /// Returns a decided block. Blocks below an older base come from that base (ReadBlock).
   std::function<Result<BlockPtr>(Slot slot)> block = {};
-  /// The history, of slot + 1 blocks or more. It may lack the tiles that an older base has dropped.
+  /// Reads a history of at least slot + 1 blocks. Tiles that an older base dropped may be missing.
   chain::ReadLevel levels = {};
 };
 
-/// Writes the whole file; the cluster version is the table's. Other if the table is not at that slot, or
-/// if hashes of the history are missing. Integrity if table, blocks and history do not fit each other.
+/// Writes the whole file, with the table's cluster version. Returns kOther if the table is not at
+/// `source.slot` or hashes are missing, and kIntegrity if table, blocks and history disagree.
 [[nodiscard]] Result<IndexPtr> Write(const Source& source, const Sink& sink);
 
-/// Calls `visit` with each key and value as the table has them, from <= key < to, in order, until it
-/// returns false. An empty `to` means: to the end. No record continues.
+/// Calls `visit` in order with each table row in [from, to), until it returns false. An empty `to`
+/// means no limit. Records are in the table's encoding, and are fully merged (core/kv/record.h).
 [[nodiscard]] Status ScanTable(const FileReader& file, std::string_view from, std::string_view to,
                                const kv::TableView::Visit& visit);
-/// Puts all rows of the table into an empty one, and ends one block. For tables in memory.
+/// Loads all table rows into the empty in-memory `table`, and calls its EndBlock.
 [[nodiscard]] Status LoadTable(const FileReader& file, kv::Table* table);
-/// What the table has under the key. NotFound if it has nothing.
+/// Returns the table's value for `key`, or kNotFound.
 [[nodiscard]] Result<std::string> ReadTableRow(const FileReader& file, std::string_view key);
-/// The revision of the store after the file's block.
+/// Returns the store's revision after the block at the file's slot.
 [[nodiscard]] Result<Revision> ReadRevision(const FileReader& file);
 
-/// NotFound if the file does not keep that block.
+/// Returns the block at `slot`, or kNotFound if the file does not keep it.
 [[nodiscard]] Result<BlockPtr> ReadBlock(const FileReader& file, Slot slot);
-/// All blocks that the file keeps, ascending. The last one is that at the file's slot.
+/// Returns all blocks that the file keeps, in ascending order. The last is at the file's slot.
 [[nodiscard]] Result<std::vector<BlockPtr>> ReadBlocks(const FileReader& file);
 
-/// The entries of a level of the history from 256 * `number` on. Only a level's last tile has fewer than 256.
+/// A history level's entries from 256 * `number` on. Only a level's last tile has fewer than 256.
 struct Tile {
   std::size_t level = 0;
   std::uint64_t number = 0;
   std::vector<Hash> hashes = {};
 };
-/// The tiles that the file has.
+/// Returns the set of tiles that the file keeps.
 [[nodiscard]] Result<chain::KeptTiles> ReadKeptTiles(const FileReader& file);
-/// Calls `visit` for each of them, by level and then by number, until it returns false.
+/// Calls `visit` for each kept tile, ordered by level and number, until it returns false.
 [[nodiscard]] Status ScanTiles(const FileReader& file,
                                const std::function<bool(const Tile& tile)>& visit);
-/// The history of the blocks up to the file's slot. Each call reads a part; nothing comes back from a
-/// damaged one, or from a tile that is not kept.
+/// Returns a reader for the history up to the file's slot. Each call of the reader loads one part,
+/// and returns no hashes if the part is damaged or the tile is not kept.
 [[nodiscard]] chain::ReadLevel LevelsOf(FileReader file);
-/// Reads all tiles, and returns the history of the blocks up to the file's slot. Integrity unless each
-/// whole tile fits the entry above it, and each kept block its hash.
+/// Reads all tiles and returns the history up to the file's slot. Returns kIntegrity if a full tile
+/// does not match its entry in the level above, or a kept block does not match its leaf.
 [[nodiscard]] Result<chain::HistoryTree> CheckHistory(const FileReader& file);
 
 }  // namespace cairn::checkpoint

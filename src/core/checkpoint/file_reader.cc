@@ -17,8 +17,8 @@ Result<std::string> ReadWhole(const ReadAt& read, std::uint64_t offset, std::siz
                                                 : Status::Integrity("a checkpoint is cut off");
 }
 
-/// Whether an index with this start can have that place. It keeps a damaged offset from having most of
-/// the file read into memory.
+/// Checks an index's offset and length against the part count in its header, so that a damaged
+/// offset can't cause most of the file to be read into memory.
 bool CanBeIndex(std::string_view start, std::uint64_t offset, std::uint64_t length) {
   Reader r(start);
   r.U32();

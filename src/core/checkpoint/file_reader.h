@@ -1,7 +1,7 @@
 #pragma once
-// Reads a checkpoint file (index.h) by parts, by ranges of keys, or by key. It keeps the index in
-// memory, and one part during a call. It never changes, so all threads may use it if they may use its
-// functions. Integrity means damage, and names the part; errors of ReadAt come back as they are.
+// Reads a checkpoint file (index.h) by part, key range or key. The reader holds the index in
+// memory, and one part during a call. It is immutable, so it is thread-safe if its callbacks are.
+// It returns kIntegrity, naming the part, for damage, and passes on errors of ReadAt unchanged.
 
 #include <cstddef>
 #include <cstdint>
@@ -16,14 +16,14 @@
 
 namespace cairn::checkpoint {
 
-/// Returns so many bytes of a file from the offset on, or fewer if the file ends before.
+/// Reads `length` bytes of a file at `offset`, or fewer at the end of the file.
 using ReadAt = std::function<Result<std::string>(std::uint64_t offset, std::size_t length)>;
 
-/// The index of a file of `size` bytes. Integrity if start, index or end are wrong, or do not fit the
-/// size. It reads no part. The caller compares slot and digest with those that it expects.
+/// Reads the index of a file of `size` bytes, but no part. Returns kIntegrity if the header, index
+/// or footer is corrupt or does not match the size. The caller must check the slot and the digest.
 [[nodiscard]] Result<IndexPtr> ReadIndex(std::uint64_t size, const ReadAt& read);
 
-/// Head and value of a row.
+/// A copy of a row's head and value.
 struct FoundRow {
   std::string head = {};
   std::string value = {};
@@ -32,25 +32,25 @@ struct FoundRow {
 class FileReader {
  public:
   using Visit = std::function<bool(const Row& row)>;
-  /// Learns of each part that is found damaged, on the thread that reads.
+  /// Called on the reading thread whenever a part is found damaged.
   using OnDamage = std::function<void(std::size_t part)>;
 
   FileReader(IndexPtr index, ReadAt read, OnDamage on_damage = {});
-  /// For a file in memory.
+  /// Opens a file that is held in memory.
   static Result<FileReader> Of(std::string file);
 
   [[nodiscard]] const IndexPtr& index() const { return index_; }
 
-  /// The bytes of a part, checked by its hash. NotFound if the file has fewer parts.
+  /// Returns a part's bytes after verifying its hash, or kNotFound if there is no such part.
   [[nodiscard]] Result<std::string> ReadPart(std::size_t part) const;
-  /// Calls `visit` for every row with from <= key < to, in order, until it returns false. An empty `to`
-  /// means: to the end. Each part is checked before its first row is visited.
+  /// Calls `visit` in order for each row in [from, to), until it returns false. An empty `to` means
+  /// no limit. Each part is verified before its first row is visited.
   [[nodiscard]] Status Scan(std::string_view from, std::string_view to, const Visit& visit) const;
-  /// NotFound if the checked part has no such row.
+  /// Returns the row with `key` from a verified part, or kNotFound.
   [[nodiscard]] Result<FoundRow> Find(std::string_view key) const;
 
  private:
-  /// Reads the part into `bytes`, and checks it.
+  /// Reads and verifies a part. The returned rows are views into `bytes`.
   [[nodiscard]] Result<std::vector<Row>> Load(std::size_t part, std::string* bytes) const;
 
   IndexPtr index_;

@@ -1,5 +1,5 @@
 #pragma once
-// Turns rows into the bytes of a checkpoint file (index.h). It keeps one part and the index in memory.
+// Encodes sorted rows as a checkpoint file (index.h), buffering only one part and the index.
 
 #include <cstddef>
 #include <cstdint>
@@ -14,17 +14,17 @@
 
 namespace cairn::checkpoint {
 
-/// Takes the next bytes of a file. An error ends the writing, and is returned as it is.
+/// Receives the next bytes of a file. An error aborts the write and is passed on unchanged.
 using Sink = std::function<Status(std::string_view bytes)>;
 
 class FileWriter {
  public:
   FileWriter(ClusterVersion version, Slot slot, Sink sink);
 
-  /// Other if the row is not well-formed, or its key is not above the last one. After an error every
-  /// call returns that error.
+  /// Appends a row. Returns kOther if it is malformed or its key is not above the previous key.
+  /// After an error, every call returns that error.
   Status Add(const Row& row);
-  /// Writes the last part and the index. Other if there is no row. Requires: it is called once.
+  /// Writes the last part, index and footer. Returns kOther if there are no rows. Call only once.
   Result<IndexPtr> Finish();
 
  private:

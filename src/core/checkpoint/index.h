@@ -1,13 +1,13 @@
 #pragma once
-// The index of a checkpoint file: it names the parts (part.h), and its digest names the file.
+// The index of a checkpoint file lists the file's parts (part.h). Its digest identifies the file.
 //
 //   file     "cairnckp" | u8 1 | parts | index | u64 offset of the index
-//   index    u32 cluster version | u64 slot | u32 count | for each part: string first key | 32 hash;
-//            then each part's u32 length
+//   index    u32 cluster version | u64 slot | u32 count |
+//            for each part: string first key | 32 hash; then each part's u32 length
 //   digest   SHA-256 over "cairnckp" and the index without the lengths
 //
-// The digest does not cover the lengths. So if no peer's part fits an index that came from a peer, the
-// lengths of that index may be wrong, and another peer must be asked for it.
+// The digest does not cover the lengths. If an index came from a peer and no peer's part matches
+// it, its lengths may be wrong, and the index must be fetched from another peer.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,47 +23,45 @@
 
 namespace cairn::checkpoint {
 
-/// What a file has before its first part. The last byte is the version of the format.
+/// The bytes before the first part. The last byte is the format version.
 inline constexpr std::string_view kFileStart = "cairnckp\x01";
-/// Bytes of version, slot and count.
+/// The size of the cluster version, slot and count that start an index.
 inline constexpr std::size_t kIndexStartBytes = 16;
-/// Bytes behind the index.
+/// The size of the index offset that ends the file.
 inline constexpr std::size_t kFileEndBytes = 8;
-/// Bytes of an index. With keys of 100 bytes it has 2 MB for each GB of the file, so it may exceed a
-/// message and must travel in pieces.
+/// With 100-byte keys, an index takes 2 MB per GB of the file. It can therefore exceed a message,
+/// and must be sent in chunks.
 inline constexpr std::size_t kMaxIndexBytes = std::size_t{1} << 30;
 
-/// index_parser.h makes one. It never changes, so all threads may use it.
+/// Created by IndexParser (index_parser.h). Immutable, and therefore thread-safe.
 class Index {
  public:
-  /// Integrity unless this is the index of that checkpoint.
+  /// Returns kIntegrity if the slot or the digest differs.
   [[nodiscard]] Status Expect(Slot slot, const Hash& digest) const;
 
   /// The file holds the state after the block at this slot.
   [[nodiscard]] Slot slot() const { return slot_; }
   [[nodiscard]] ClusterVersion version() const { return version_; }
   [[nodiscard]] const Hash& digest() const { return digest_; }
-  /// The encoded index.
+  /// Returns the encoded index.
   [[nodiscard]] const std::string& bytes() const { return bytes_; }
 
-  /// The number of parts. They count from 0; the next four functions require a part that exists.
+  /// Parts are numbered from 0. The accessors below require part < part_count().
   [[nodiscard]] std::size_t parts() const { return entries_.size(); }
   [[nodiscard]] std::string_view FirstKey(std::size_t part) const;
   [[nodiscard]] Hash HashOf(std::size_t part) const;
-  /// Where the part begins in the file.
   [[nodiscard]] std::uint64_t OffsetOf(std::size_t part) const { return entries_.at(part).offset; }
   [[nodiscard]] std::size_t LengthOf(std::size_t part) const { return entries_.at(part).length; }
-  /// The only part that can have the key.
+  /// Returns the only part that can contain `key`.
   [[nodiscard]] std::size_t PartOf(std::string_view key) const;
 
-  /// Where the index begins in the file.
+  /// Returns the offset of the index in the file.
   [[nodiscard]] std::uint64_t offset() const { return offset_; }
   [[nodiscard]] std::uint64_t file_bytes() const { return offset_ + bytes_.size() + kFileEndBytes; }
-  /// What the file has behind the index.
   [[nodiscard]] std::string FileEnd() const;
 
-  /// Takes any number and any bytes, and returns the rows as views into them. Integrity unless they are
-  /// that part: by length, form, keys and hash. An erased value is refused.
+  /// Verifies untrusted `bytes` as part number `part`, and returns its rows as views into `bytes`.
+  /// Returns kIntegrity for a wrong number, length, format, key or hash, or an erased value.
   [[nodiscard]] Result<std::vector<Row>> Open(std::size_t part, std::string_view bytes) const;
   [[nodiscard]] Status Check(std::size_t part, std::string_view bytes) const {
     return Open(part, bytes).status();
@@ -74,7 +72,7 @@ class Index {
   struct Entry {
     std::uint64_t offset = 0;
     std::uint32_t length = 0;
-    std::uint32_t at = 0;  // of its first key in bytes_
+    std::uint32_t at = 0;  // offset of the part's first key in bytes_
   };
 
   Index() = default;

@@ -9,9 +9,9 @@
 namespace cairn::checkpoint {
 namespace {
 
-/// The length of a first key, a hash and the length of the part.
+/// An entry's bytes besides its key: the key's length, the part's hash and the part's length.
 constexpr std::size_t kEntryBytesButTheKey = 4 + sizeof(Hash::bytes) + 4;
-/// One row with a key of one byte.
+/// The size of one row with a one-byte key.
 constexpr std::size_t kLeastPartBytes = 3 * 4 + 1 + 1;
 
 Status WrongIndex(std::string_view how) {
@@ -50,7 +50,7 @@ Status IndexParser::ReadStart() {
       rest > count * (kEntryBytesButTheKey + kMaxRowKeyBytes)) {
     return WrongIndex("names no version, or a number of parts that does not fit its length");
   }
-  // Nothing is copied later, and a page takes memory only when bytes arrive for it.
+  // Reserving avoids later copies, and a page uses no memory until its bytes arrive.
   index_.bytes_.reserve(bytes_);
   index_.entries_.reserve(count);
   count_ = count;

@@ -1,6 +1,6 @@
 #pragma once
-// Reads an index (index.h) that arrives in pieces. The time of a call grows with its piece only, so a
-// node's loop can take an index of any size, and malformed bytes are refused with the piece that has them.
+// Parses an index (index.h) incrementally. The cost of a call depends only on the size of its
+// chunk, so the event loop can receive an index of any size. A malformed chunk fails immediately.
 
 #include <cstddef>
 #include <cstdint>
@@ -14,20 +14,19 @@ namespace cairn::checkpoint {
 
 class IndexParser {
  public:
-  /// `bytes`: the length of the whole index; any number.
+  /// Takes the length of the whole index, which may be untrusted.
   explicit IndexParser(std::uint64_t bytes);
 
-  /// Takes the next bytes. Integrity if no index of that length begins so; then the object is of no use.
+  /// Parses the next chunk. Returns kIntegrity if it is invalid; the parser is then unusable.
   [[nodiscard]] Status Add(std::string_view piece);
-  /// Integrity unless the bytes so far are a whole index. It may be called once.
+  /// Returns the index, or kIntegrity if the added bytes are not exactly one index. Call once.
   [[nodiscard]] Result<IndexPtr> Finish();
 
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
-  /// The bytes that were added.
   [[nodiscard]] std::size_t added() const { return index_.bytes_.size(); }
 
  private:
-  // Each of these reads as much as has arrived.
+  // Each of these parses as much as has arrived.
   [[nodiscard]] Status ReadStart();
   [[nodiscard]] Status ReadKeys();
   [[nodiscard]] Status ReadLengths();
@@ -35,13 +34,13 @@ class IndexParser {
   std::uint64_t bytes_;
   Index index_;
   chain::Sha256Stream digest_;
-  std::size_t at_ = 0;        // the first byte that is not read
-  std::size_t count_ = 0;     // of parts; 0: the start is not read
-  std::size_t measured_ = 0;  // parts whose length is read
+  std::size_t at_ = 0;     // of the first unparsed byte
+  std::size_t count_ = 0;  // 0 until the header is parsed
+  std::size_t measured_ = 0;
 };
 
-/// Takes any bytes. Integrity unless they are an index of one part at least, whose first keys ascend and
-/// whose lengths keep the limits. The cluster version may be above kNewestVersion.
+/// Parses an untrusted index. Returns kIntegrity unless it has at least one part, ascending first
+/// keys, and lengths within the limits. The cluster version may be above kNewestVersion.
 [[nodiscard]] Result<IndexPtr> ParseIndex(std::string_view bytes);
 
 }  // namespace cairn::checkpoint

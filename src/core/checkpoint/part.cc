@@ -7,7 +7,7 @@
 
 namespace cairn::checkpoint {
 
-// A row has 45 bytes of lengths, mark and digest at most, and one byte of its own at least.
+// A row has at most 45 bytes of lengths, flag and digest, and at least one byte of payload.
 static_assert(kMaxPartBytes >= kFullPartBytes * 46 + kMaxRowBytes);
 static_assert(kMaxRowBytes >= kMaxRowKeyBytes + kMaxEncodedBlockBytes);
 static_assert(kMaxRowKeyBytes > kMaxKeyBytes + 9);

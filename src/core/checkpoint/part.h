@@ -1,12 +1,12 @@
 #pragma once
-// The rows of a checkpoint file, and its parts. A part is the unit that is hashed, read, sent and
-// repaired. These bytes belong to the chain's format (docs/internals/checkpoint-format.md).
+// Encodes the rows and parts of a checkpoint file. A part is the unit that is hashed, read, sent
+// and repaired. This encoding belongs to the chain's format (docs/internals/checkpoint-format.md).
 //
 //   part   rows in key order; it ends with the row that brings its keys, heads and values to 64 KiB
-//   row    string key | string head | string value | u8 erased | if erased: 32 SHA-256 of the value,
-//          whose bytes are zeros
-//   hash   SHA-256 over each row's: string key | string head | u32 length of the value | unless that
-//          is 0, its SHA-256
+//   row    string key | string head | string value | u8 erased |
+//          if erased: 32 SHA-256 of the value, whose bytes are zeros
+//   hash   SHA-256 over each row's: string key | string head | u32 length of the value |
+//          unless that length is 0, the value's SHA-256
 
 #include <cstddef>
 #include <optional>
@@ -19,16 +19,16 @@
 
 namespace cairn::checkpoint {
 
-/// Bytes of keys, heads and values at which a part ends.
+/// A part ends once its keys, heads and values reach this size.
 inline constexpr std::size_t kFullPartBytes = 64 * 1024;
-/// Bytes of a row's key. The longest key of a table is a key of the store behind a short prefix.
+/// The longest key in a table is a client's key with a short prefix.
 inline constexpr std::size_t kMaxRowKeyBytes = 8 * 1024;
-/// Bytes of a row's key, head and value. The largest row holds a block.
+/// Limits the sum of a row's key, head and value. The largest row holds a block.
 inline constexpr std::size_t kMaxRowBytes = 4 * 1024 * 1024;
-/// Bytes of an encoded part: the largest row behind the most rows that a part can have.
+/// Limits an encoded part. The worst case is a full part of tiny rows that ends in the largest row.
 inline constexpr std::size_t kMaxPartBytes = 8 * 1024 * 1024;
 
-/// A row whose bytes lie elsewhere. contents.h says what it means.
+/// A view of a row; it does not own its bytes. contents.h defines what head and value hold.
 struct Row {
   std::string_view key = {};  ///< Not empty.
   std::string_view head = {};
@@ -40,17 +40,16 @@ struct Row {
   friend bool operator==(const Row&, const Row&) = default;
 };
 
-/// Whether a file may have this row: it keeps the limits, and an erased value has zeros, one at least.
+/// Returns true if the row is within the limits, and an erased value is one or more zero bytes.
 [[nodiscard]] bool IsWellFormed(const Row& row);
-/// Appends the row as a part has it.
 void AppendRow(const Row& row, Writer* part);
-/// Appends what the hash of a part covers of the row.
+/// Appends the row's contribution to the input of its part's hash.
 void AppendHashed(const Row& row, Writer* hashed);
-/// Reads what AppendRow wrote. Nothing if the row is cut off or not well-formed.
+/// Reads what AppendRow wrote. Returns nullopt if the row is truncated or malformed.
 [[nodiscard]] std::optional<Row> TakeRow(Reader* part);
 
-/// The rows, as views into `part`. Integrity unless there is one at least, all are well-formed and
-/// ascend, and none follows the row that fills the part. It compares no hash: Index::Open does.
+/// Returns the rows as views into `part`. Returns kIntegrity if there are none, or a row is
+/// malformed, out of order or added to a full part. Only Index::VerifyPart checks the hash.
 [[nodiscard]] Result<std::vector<Row>> ParsePart(std::string_view part);
 [[nodiscard]] Hash HashOfPart(const std::vector<Row>& rows);
 

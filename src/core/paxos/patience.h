@@ -1,14 +1,14 @@
 #pragma once
-// How long to wait, derived from how long it took lately: that depends on the machine, the network
-// and the time of day, not on a compiled-in number.
+// Derives timeouts from recent measurements, because the right values depend on the machine, the
+// network and the time of day.
 //
-// Silence: the longest time between two messages of a node in the last minute or so. The mean is of
-// no use: a lossy network or a busy machine is quick a hundred times and then slow, and each time
-// that this is taken for a failure costs an election. An outage is no sample: a long silence
-// of a peer that had been well tells nothing about the next one. A stop of about a second is no sample either.
-// A slow network delivers a backlog of heartbeats after such a silence; a stopped peer has sent none.
+// FailureDetector tracks the longest gap between a peer's messages in about the last minute. The
+// mean would be useless: a lossy network or a busy machine is fast a hundred times and then slow
+// once, and each false alarm costs an election. It ignores an outage of a previously healthy peer,
+// which does not predict the next gap. It also ignores a process stall of about a second: after
+// such a gap a slow network delivers a backlog of heartbeats, whereas a stalled peer sent none.
 //
-// RoundTrip: mean and deviation, as in TCP (RFC 6298), for messages that are merely sent again.
+// RttEstimator tracks mean and deviation as TCP does (RFC 6298), to time retransmissions.
 
 #include <algorithm>
 #include <optional>
@@ -17,13 +17,12 @@
 
 namespace cairn::paxos {
 
-/// The silences of one peer, as this node hears it.
+/// Decides from the gaps between one peer's messages when that peer counts as down.
 class Silence {
  public:
-  /// The bound is never less than `floor`, nor more than `cap`.
+  /// The timeout always stays between `floor` and `cap`.
   Silence(Micros floor, Micros cap) : floor_(floor), cap_(cap) {}
 
-  /// A message came.
   void Heard(Micros now) {
     if (heard_ && now > heard_at_ && 2 * (now - heard_at_) > floor_) {
       Weigh(now - heard_at_, now);
@@ -31,13 +30,13 @@ class Silence {
     heard_ = true;
     heard_at_ = now;
   }
-  /// The peer has a new life: the time in which it was absent does not count.
+  /// Call when the peer has restarted, so that its downtime does not count as a gap.
   void BeginAnew() {
     heard_ = false;
     pause_.reset();
   }
-  /// Call it after Heard if the message is a new heartbeat. `sent` is by the peer's clock. Takes back the
-  /// weight of the last pause if the heartbeats go on at their usual pace.
+  /// Call after OnMessage for a new heartbeat; `sent` is by the peer's clock. Discards the last
+  /// pause if heartbeats resume at their usual rate, which shows that the peer itself had stalled.
   void HeardBeat(Micros sent, Micros now) {
     if (!pause_) {
       return;
@@ -48,7 +47,7 @@ class Silence {
     }
     const Micros passed = now - pause_->first_beat_at;
     if (sent > pause_->first_sent + passed + pause_->gap / 2) {
-      pause_.reset();  // The network has held these heartbeats back.
+      pause_.reset();  // The network delayed these heartbeats, so the pause counts.
     } else if (passed > floor_) {
       longest_ = pause_->longest;
       longest_at_ = pause_->longest_at;
@@ -56,34 +55,34 @@ class Silence {
     }
   }
 
-  /// When the last message came; 0 if there was none.
+  /// Returns when the last message arrived, or 0 if none has.
   [[nodiscard]] Micros last() const { return heard_at_; }
-  /// When the last outage ended; 0 if there was none.
+  /// Returns when the last outage ended, or 0 if there was none.
   [[nodiscard]] Micros back_at() const { return back_at_; }
-  /// After this time of silence the peer counts as gone.
+  /// Returns how long the peer may be silent before it counts as down.
   [[nodiscard]] Micros Bound(Micros now) const {
     return std::clamp(2 * Longest(now), floor_, cap_);
   }
   [[nodiscard]] bool Lasts(Micros now) const {
-    // The floor first, because it takes no division.
+    // Compare with the floor first, which needs no division.
     return !heard_ || (now > heard_at_ + floor_ && now - heard_at_ > Bound(now));
   }
 
  private:
-  /// A silence that recurs within a minute is remembered until it recurs.
+  /// The longest gap decays at this rate, so a gap that recurs within a minute stays covered.
   static constexpr Micros kHalfLife = 60'000'000;
   static constexpr Micros kGrowth = 2;
-  /// No shorter silence is an outage: TCP's first two retransmissions take less.
+  /// Only a longer gap is an outage: TCP's first two retransmissions take less time.
   static constexpr Micros kLongestPause = 1'250'000;
-  /// A peer that is not heard for this long between two outages is slow.
+  /// A peer that stays up for less than this between two outages is slow, so its outages count.
   static constexpr Micros kWell = 1'000'000;
 
-  /// A long silence that may turn out to be a stop, and the longest silence before it.
+  /// A long gap that may turn out to be a stall, and the longest gap before it.
   struct Pause {
     Micros gap = 0;
     Micros longest = 0;
     Micros longest_at = 0;
-    Micros first_beat_at = 0;  // of the first heartbeat after it; 0: none has come
+    Micros first_beat_at = 0;  // arrival of the first heartbeat after the gap; 0 until then
     Micros first_sent = 0;
   };
 
@@ -100,7 +99,7 @@ class Silence {
         return;
       }
     }
-    // The weight of one silence is limited. Several of them raise the bound.
+    // One gap can raise the timeout only by a limited factor. Repeated gaps raise it further.
     const Micros weight = std::min(gap, kGrowth * Bound(now));
     if (weight > Longest(now)) {
       longest_ = weight;
@@ -128,7 +127,7 @@ class Silence {
   std::optional<Pause> pause_;
 };
 
-/// Round trips to one peer.
+/// Estimates the round-trip time to one peer.
 class RoundTrip {
  public:
   void Took(Micros time) {
@@ -141,7 +140,7 @@ class RoundTrip {
     deviation_ = (3 * deviation_ + off) / 4;
     mean_ = std::max<Micros>((7 * mean_ + time) / 8, 1);
   }
-  /// Most round trips take no longer; 0 if none was measured.
+  /// Returns a time that most round trips stay within, or 0 if none was measured.
   [[nodiscard]] Micros Bound() const { return mean_ + 4 * deviation_; }
 
  private:

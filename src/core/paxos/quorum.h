@@ -1,6 +1,6 @@
 #pragma once
-// The one place where quorums are counted (R12): by node and incarnation, among the voters of a table.
-// Whom the table does not know as a voter counts nowhere.
+// Counts all quorums (R12), by node and incarnation, among the voters of a member table. A node
+// that the table does not list as a voter never counts.
 
 #include <cstddef>
 
@@ -8,7 +8,7 @@
 
 namespace cairn::paxos {
 
-/// The voters for which `counts(const Member&)` is true. It must check the life (Member::VotesAs).
+/// Counts the voters that satisfy `counts`, which must check the incarnation (Member::VotesAs).
 template <typename Counts>
 [[nodiscard]] std::size_t CountVoters(const Members& members, const Counts& counts) {
   std::size_t count = 0;
@@ -18,7 +18,6 @@ template <typename Counts>
   return count;
 }
 
-/// How many voters make a quorum.
 [[nodiscard]] inline std::size_t QuorumSize(const Members& members) {
   return QuorumOf(members.CountVoters());
 }
