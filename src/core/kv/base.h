@@ -1,6 +1,6 @@
 #pragma once
-// The base, as reads of the past see it: the table at one slot, in place of the blocks up to that slot.
-// Each node moves its base at a time of its own, so a base may limit a read, never a change (R11).
+// Read access to the base: the table at one slot, which replaces the blocks up to that slot. Each
+// node moves its base on its own schedule, so a base may limit a read, but never a write (R11).
 
 #include <functional>
 #include <string_view>
@@ -12,12 +12,12 @@
 namespace cairn::kv {
 
 struct Base {
-  /// Like TableView::Scan, but it can fail. No record continues.
+  /// Works like TableView::Scan, but can fail. Never yields a delta record (record.h).
   using Scan = std::function<Status(std::string_view from, std::string_view to,
                                     const TableView::Visit& visit)>;
 
-  Slot slot = 0;          ///< 0: there is none.
-  Revision revision = 0;  ///< Of the store after that block.
+  Slot slot = 0;          ///< 0 if there is no base.
+  Revision revision = 0;  ///< The store's revision after the block at `slot`.
   Scan scan = {};
 };
 

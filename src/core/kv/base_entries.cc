@@ -5,9 +5,8 @@
 namespace cairn::kv {
 namespace {
 
-/// Bytes that any read of the base counts for.
+/// Fixed cost of one read of the base, in bytes.
 constexpr std::size_t kBytesOfABaseRead = std::size_t{64} << 10;
-/// A read keeps entries until it has so many bytes.
 constexpr std::size_t kKeptBaseBytes = std::size_t{16} << 10;
 
 }  // namespace

@@ -1,6 +1,6 @@
 #pragma once
-// Looks up the entries of keys in a base. The base is read in parts of many keys, so this class keeps the
-// entries behind the last one that it has read: a range finds its next keys among them.
+// Point lookups in a base. Every read of a base loads many keys, so the reader caches the entries
+// that follow the requested key: a range read finds its next keys in that cache.
 
 #include <cstddef>
 #include <functional>
@@ -21,8 +21,8 @@ class BaseEntries {
   explicit BaseEntries(Base base) : base_(std::move(base)) {}
 
   [[nodiscard]] const Base& base() const { return base_; }
-  /// Integrity if the base lacks the key; its errors are passed on. Adds to `read_bytes` about what it
-  /// has read.
+  /// Returns the key's entry, kIntegrity if the base lacks the key, or the error of the scan. Adds
+  /// the approximate cost of the read to `read_bytes`.
   [[nodiscard]] Result<api::Entry> Get(std::string_view key, std::size_t* read_bytes);
 
  private:

@@ -1,6 +1,6 @@
 #pragma once
-// Picks the changes of one part of a watch from consecutive blocks (history.h). It reads only those pieces
-// of their effects that may have a key of the range.
+// Selects the changes for one part of a watch from consecutive blocks (history.h). It reads only
+// the effects chunks that may contain a key of the watched range.
 
 #include <cstddef>
 #include <cstdint>
@@ -15,37 +15,38 @@
 
 namespace cairn::kv {
 
-/// Returns whether the changes of a key are wanted. Null wants all keys.
+/// Returns whether the changes of a key are wanted. A null filter accepts all keys.
 using KeyFilter = std::function<bool(std::string_view key)>;
 
 struct FoundChange {
   Slot slot = 0;
-  std::size_t at = 0;  ///< In Changes::all(); if it lies in a piece, PieceSpan::at.
+  std::size_t at = 0;  ///< In Changes::inline_changes(), or the change_index of its ChunkSpan.
   Change change = {};
-  std::uint32_t of_revision = 0;  ///< Its place among the changes of its revision.
-  const Piece::Deleted* in_piece = nullptr;
+  std::uint32_t of_revision = 0;
+  const Piece::Deleted* in_piece = nullptr;  ///< Null unless the change is in a chunk.
 };
 
 class ChangeFinder {
  public:
-  /// Returns a piece that outlives what is found; null if the part has read enough.
+  /// Returns a chunk that outlives the found changes, or null if the part's read limit is reached.
   using ReadPiece = std::function<const Piece*(Slot slot, std::size_t number)>;
-  /// `bytes`: of keys and values, after which the part ends. Sets in `part` where it ends. The pointers
-  /// must outlive this object.
+  /// The part ends after `max_bytes` of keys and values, and its end position is stored in `part`.
+  /// The pointers must outlive this object.
   ChangeFinder(const api::RangeCall* call, const KeyFilter* filter, std::size_t bytes,
                ReadPiece read, api::RangePart* part)
       : call_(call), filter_(filter), most_bytes_(bytes), read_(std::move(read)), part_(part) {}
 
-  /// Adds the changes of the next block, until the part has `most`. False if the part ends in the block.
+  /// Adds the matching changes of the next block, up to `max_changes` for the whole part. Returns
+  /// false if the part ends within this block.
   bool AddBlock(Slot slot, const Changes& changes, std::size_t most);
   [[nodiscard]] std::vector<FoundChange> Take() { return std::move(found_); }
 
  private:
-  /// These return false if the part ends.
+  /// These three return false if the part ends.
   bool AddPiece(Slot slot, std::size_t number, const PieceSpan& span);
   bool Add(const FoundChange& one);
   bool EndBefore(Revision revision, std::uint32_t place);
-  /// Passes so many changes of the revision, and returns the place of the first one in it.
+  /// Advances over `count` changes of `revision`. Returns the first one's index in that revision.
   std::uint32_t Pass(Revision revision, std::uint32_t count);
   [[nodiscard]] bool IsSent(Revision revision, std::uint32_t place) const;
 
@@ -58,10 +59,9 @@ class ChangeFinder {
   std::vector<FoundChange> found_;
   std::size_t bytes_ = 0;
   Revision revision_ = 0;
-  std::uint32_t passed_ = 0;  // changes of that revision
+  std::uint32_t passed_ = 0;  // within revision_
 };
 
-/// Whether the range has the key.
 [[nodiscard]] bool IsIn(const api::RangeCall& range, std::string_view key);
 
 }  // namespace cairn::kv

@@ -14,11 +14,11 @@ constexpr std::uint8_t kNothing = 0;
 constexpr std::uint8_t kThen = 1;
 constexpr std::uint8_t kOtherwise = 2;
 constexpr std::uint8_t kEnded = 3;
-/// Added to the number of the pieces of a delete.
+/// Added to the chunk count of a delete, to distinguish it from a key count.
 constexpr std::uint64_t kInPieces = std::uint64_t{1} << 32;
-/// A piece ends with the key that brings it to so many bytes.
+/// A chunk ends with the key that brings it to this size.
 constexpr std::size_t kFullPieceBytes = std::size_t{256} << 10;
-/// A delete with at most this part of the keys of a piece never gets one.
+/// A delete of at most chunk_keys_ / kSmallDeleteDivisor keys stays inline, even in a full row.
 constexpr std::size_t kShortDeletePart = 256;
 
 void PutNumber(std::uint64_t number, std::string* to) {

@@ -46,7 +46,7 @@ std::optional<std::uint64_t> DigestState(
   std::uint64_t digest = 0;
   bool is_whole = true;
   const TableView::Visit add = [&](std::string_view key, std::string_view row) {
-    // The first byte of these rows says how this node stores them.
+    // The first byte of these rows describes this node's storage format, which may differ.
     if (!row.empty() && (key == kPositionRow || key.starts_with(kEntryPrefix))) {
       row.remove_prefix(1);
     }

@@ -8,7 +8,7 @@
 namespace cairn::kv {
 namespace {
 
-/// A step ends early at so many bytes of values: the effects of a block may be large.
+/// Limits the size of the values that one step reads, since a block's effects may be large.
 constexpr std::size_t kErasedBytes = std::size_t{1} << 20;
 
 }  // namespace

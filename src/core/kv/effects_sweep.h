@@ -1,6 +1,6 @@
 #pragma once
-// Erases the effects (changes.h) of the blocks up to the base from the state, a few rows at a time. No
-// checkpoint has these rows, so it changes no digest how far a node has come.
+// Erases the effects (changes.h) of the blocks up to the base from the state, a few rows at a time.
+// Checkpoints omit these rows, so a node's progress affects no digest.
 
 #include <cstddef>
 #include <string>
@@ -10,7 +10,6 @@
 
 namespace cairn::kv {
 
-/// One step of a sweep looks at so many rows.
 inline constexpr std::size_t kSweptRows = 256;
 
 class EffectsSweep {
@@ -18,9 +17,9 @@ class EffectsSweep {
   /// The table is not owned and must outlive this object.
   explicit EffectsSweep(Table* table) : table_(table) {}
 
-  /// Whether the table has no effects up to that slot any more.
+  /// Returns whether all effects up to `base` are erased.
   [[nodiscard]] bool HasReached(Slot base) const { return reached_ >= base; }
-  /// Erases some rows, and ends a block of the table. Requires: no block is half applied.
+  /// Erases up to `rows` rows and calls Table::EndBlock. Requires: no block is half applied.
   void Step(Slot base, std::size_t rows = kSweptRows);
 
  private:
@@ -29,7 +28,7 @@ class EffectsSweep {
   std::string next_ = "e";
 };
 
-/// Erases at most `rows` rows with from <= key < to. Returns where the rest begins; empty: there is none.
+/// Erases at most `rows` rows in [from, to). Returns the key to resume at, or "" when done.
 [[nodiscard]] std::string EraseSome(Table* table, std::string_view from, std::string_view to,
                                     std::size_t rows);
 

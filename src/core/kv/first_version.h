@@ -1,11 +1,13 @@
 #pragma once
-// The rules of cluster version 1. They must never change: a new node, `cairn verify` and `cairn restore` replay
-// old blocks, whose outcomes are signed in proofs and whose rows are hashed in checkpoints. At version 1:
+// The rules of cluster version 1. They must never change: a new node, `cairn verify` and `cairn
+// restore` replay old blocks, whose outcomes are signed in proofs and whose rows are hashed in
+// checkpoints. At version 1:
 //
 //   - the keys that a transaction deletes count against its limit for comparisons;
 //   - a delete in the first format of transactions stops at that limit;
-//   - a lease has at most kMaxLeaseKeys keys (Leases::MakeRoom), and Leases::Sweep does not run;
-//   - Effects lists all deleted keys in the block's row, and writes no pieces.
+//   - a lease has at most kMaxLeaseKeys keys (Leases::EnsureCapacity), and Leases::Sweep does not
+//     run;
+//   - EffectsRecorder lists all deleted keys in the block's row, and writes no chunks.
 
 #include <cstddef>
 #include <map>
@@ -17,14 +19,14 @@
 
 namespace cairn::kv {
 
-/// Checks the operations of one transaction before they run.
+/// Checks the operations of one transaction against the limits of version 1, before they run.
 class FirstVersionLimits {
  public:
-  /// No argument is owned. `checks` is the budget that the comparisons have left.
+  /// No argument is owned. `check_budget` is what remains after the comparisons.
   FirstVersionLimits(const Store* store, Leases* leases, Slot slot, TxnBudget* checks)
       : store_(store), leases_(leases), slot_(slot), checks_(checks) {}
 
-  /// These return false if the transaction is too large with this operation.
+  /// These two return false if the operation makes the transaction too large.
   [[nodiscard]] bool Admit(const api::TxnPut& put);
   [[nodiscard]] bool Admit(const api::TxnDelete& del);
 
@@ -36,7 +38,7 @@ class FirstVersionLimits {
   Leases* leases_;
   Slot slot_;
   TxnBudget* checks_;
-  std::map<api::LeaseId, std::size_t> attached_;
+  std::map<api::LeaseId, std::size_t> attached_;  // keys that the puts so far will attach
 };
 
 }  // namespace cairn::kv

@@ -6,7 +6,7 @@
 namespace cairn::kv {
 namespace {
 
-/// With two keys of 4 KiB each, 8 MiB.
+/// Bounds the cache to 8 MiB: a gap has two keys of up to 4 KiB.
 constexpr std::size_t kMostGaps = 1024;
 
 }  // namespace

@@ -11,9 +11,9 @@
 namespace cairn::kv {
 namespace {
 
-/// Bytes that reading any block counts for, however small it is.
+/// Bytes charged for each block in addition to its size.
 constexpr std::size_t kBesideBlock = 1024;
-/// Bytes that counting back may load from files. The next call goes on from the ages that it found.
+/// Limits what counting back loads from files. The next call resumes from the ages found so far.
 constexpr std::uint64_t kMostLoadedBytes = std::uint64_t{4} << 20;
 
 Status IndexLags() { return Status::Unavailable("the index of versions has not caught up"); }
@@ -150,10 +150,10 @@ Result<api::RangePart> History::ReadAt(const api::RangeCall& call) {
   if (!call.to.empty() && call.to <= call.from) {
     return part;
   }
-  // The index alone says which keys there were. The state would have to step over all that were deleted.
+  // The index alone lists the keys. A scan of the state would step over all deleted keys.
   const bool with_values = !call.keys_only && !call.count_only;
-  std::vector<std::size_t> unchanged;  // places of entries whose values the state has
-  std::vector<std::uint64_t> counted;  // for each entry, the keys before it
+  std::vector<std::size_t> unchanged;  // indexes of the entries whose values are in the state
+  std::vector<std::uint64_t> counted;  // for each entry, the number of keys before it
   std::uint64_t admitted = 0;
   std::size_t bytes = 0;
   Status status;
@@ -209,7 +209,7 @@ Result<api::RangePart> History::ReadVersions(const api::RangeCall& call) {
   const std::size_t most = std::min<std::size_t>(
       {call.limit == 0 ? limits_.blocks : call.limit, limits_.blocks, limits_.entries});
   const Revision at = call.revision == 0 ? machine_->revision() : call.revision;
-  if (at < base().revision) {  // The version that the base has may be older than the base.
+  if (at < base().revision) {  // The base's version of the key may be older than the base.
     const std::optional<Version> kept = index_->Find(call.from, base().revision);
     if (!kept || kept->deleted() || kept->revision > at) {
       return Pruned(base());
@@ -271,7 +271,7 @@ Result<api::RangePart> History::ReadChanges(const api::RangeCall& call, const Ke
   api::RangePart part{.slot = machine_->applied(), .compacted = Compacted()};
   part.revision = std::max(call.revision, Revision{1});
   if (call.revision >= machine_->revision()) {
-    part.place = call.place;  // The caller may have it from a node that is ahead.
+    part.place = call.place;  // The caller's position may be from a node that is ahead.
     return part;
   }
   const Result<std::vector<Found>> found = FindChanges(call, filter, &part);
@@ -300,7 +300,7 @@ Result<api::RangePart> History::ReadChanges(const api::RangeCall& call, const Ke
 
 Status History::AddPrevious(const api::RangeCall& call, const std::vector<Found>& found,
                             api::RangePart* part) {
-  read_blocks_ = read_bytes_ = 0;  // One large block must not leave nothing for these.
+  read_blocks_ = read_bytes_ = 0;  // A large block must not use up the limit for these reads.
   std::vector<Replaced> replaced(found.size());
   std::vector<const UndoLog::Undo*> undos(found.size());
   std::ranges::transform(found, undos.begin(),
@@ -325,7 +325,7 @@ Status History::AddPrevious(const api::RangeCall& call, const std::vector<Found>
     Entry shown = Shown(call, std::move(previous).value());
     bytes += SizeOf(part->entries[n]) + SizeOf(shown);
     if (n > 0 && bytes > limits_.bytes + kMaxValueBytes) {
-      break;  // Two large values fit a frame only alone.
+      break;  // A change with two large values needs a frame of its own.
     }
     shown.time = 0;
     shown.author = {};
@@ -347,8 +347,8 @@ const UndoLog::Undo* History::UndoOf(const Change& change) const {
 Result<Slot> History::SearchReplaced(const std::vector<Found>& found,
                                      std::vector<Replaced>* replaced) {
   std::unordered_map<std::string_view, Replaced*> sought;
-  std::size_t n = found.size();     // The search has not yet passed so many.
-  std::size_t of_unknown_slot = 0;  // Of the sought ones, those that have not created their keys.
+  std::size_t n = found.size();     // The search has not yet passed found[0..n).
+  std::size_t of_unknown_slot = 0;  // Sought versions that did not create their keys.
   const auto needs_search = [&](Slot slot) {
     return of_unknown_slot > 0 && slot > std::max(index_->slot(), base().slot) &&
            (told_.contains(slot) || !HasToldEnough());
@@ -357,7 +357,7 @@ Result<Slot> History::SearchReplaced(const std::vector<Found>& found,
     sought.emplace(key, one);
     of_unknown_slot += one->age.version != 1 ? 1 : 0;
   };
-  // What a change has replaced is a put, so the search need not look into pieces.
+  // A replaced version is always a put, so the search need not read any chunk.
   const auto pass_pieces = [&](Slot slot, std::size_t at) {
     for (; n > 0 && found[n - 1].in_piece != nullptr && found[n - 1].slot == slot &&
            found[n - 1].at == at;
@@ -425,7 +425,7 @@ Result<Entry> History::PreviousOf(const Found& change, Replaced replaced, Slot s
   CAIRN_RETURN_IF_ERROR(told.status());
   const std::vector<Change>& all = told.value()->changes.all();
   if (!replaced.place) {  // The put that created the key.
-    ++read_blocks_;       // for the search of its slot
+    ++read_blocks_;       // Charges the search for its slot.
     const auto put = std::find_if(
         std::ranges::lower_bound(all, replaced.age.created, {}, &Change::revision), all.end(),
         [key](const Change& one) { return one.key == key && !one.is_delete; });
@@ -444,7 +444,7 @@ Result<Entry> History::PreviousOf(const Found& change, Replaced replaced, Slot s
 Result<std::vector<History::Found>> History::FindChanges(const api::RangeCall& call,
                                                          const KeyFilter& filter,
                                                          api::RangePart* part) {
-  // Half of the blocks' bytes are left for counting back.
+  // Half of the byte limit is reserved for counting back.
   const auto has_room = [this] { return 2 * read_bytes_ < limits_.block_bytes; };
   const auto read_piece = [&](Slot slot, std::size_t number) {
     return pieces_.empty() || has_room() ? &PieceOf(slot, number) : nullptr;
@@ -486,7 +486,7 @@ Status History::FindAges(const std::vector<Place>& places) {
                                      ? store.GetHead(change.key)
                                      : std::nullopt;
                head && (change.revision == head->revision || change.revision == head->created)) {
-      // The state knows the first and the last put of a key, so they need no long count.
+      // The state has the revisions of a key's first and last put, so these need no counting back.
       told.ages[i] = {head->created, change.revision == head->revision ? head->version : 1};
     } else {
       keys.try_emplace(change.key);
@@ -518,7 +518,7 @@ bool History::CountBackOver(Slot slot, std::size_t at, std::size_t* number,
 Status History::CountBack(std::unordered_map<std::string_view, Age> keys, Slot first) {
   const Table& table = machine_->store().table();
   const std::uint64_t load_until = table.loaded_bytes() + kMostLoadedBytes;
-  std::vector<std::string_view> sorted;  // the keys, once a block has pieces
+  std::vector<std::string_view> sorted;  // filled at the first block that has chunks
   for (Slot slot = machine_->applied(); slot >= first; --slot) {
     const Result<Told*> told =
         read_bytes_ < limits_.block_bytes || told_.contains(slot) ? Tell(slot) : IndexLags();
@@ -532,7 +532,7 @@ Status History::CountBack(std::unordered_map<std::string_view, Age> keys, Slot f
                              [](const auto& one) { return one.first; });
       std::ranges::sort(sorted);
     }
-    std::size_t number = pieces.size();  // The count has not yet passed so many.
+    std::size_t number = pieces.size();  // The count has not yet passed chunks[0..number).
     for (std::size_t i = changes.size(); i-- > 0;) {
       if (number > 0 && !CountBackOver(slot, i + 1, &number, sorted, &keys)) {
         return IndexLags();

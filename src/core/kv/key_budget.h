@@ -1,6 +1,6 @@
 #pragma once
-// How many keys StateMachine::Apply may still delete or sweep before it pauses. Large entries and
-// look-ups count as several keys. Nodes pause at different places, which changes no result (R11).
+// The number of keys that StateMachine::Apply may still delete or sweep before it pauses. Large
+// entries and lookups count as several keys. Where a node pauses changes no result (R11).
 
 #include <algorithm>
 #include <cstddef>
@@ -9,14 +9,13 @@ namespace cairn::kv {
 
 class KeyBudget {
  public:
-  /// No limit.
+  /// Creates an unlimited budget.
   KeyBudget() = default;
   explicit KeyBudget(std::size_t keys) : left_(keys) {}
 
   [[nodiscard]] bool IsLimited() const { return left_ != kUnlimited; }
   [[nodiscard]] bool IsSpent() const { return left_ == 0; }
   void Spend(std::size_t keys) { left_ -= IsLimited() ? std::min(keys, left_) : 0; }
-  /// Spends what an entry of this size counts for.
   void SpendEntry(std::size_t bytes) { Spend(1 + bytes / kBytesOfAKey); }
 
  private:

@@ -10,7 +10,7 @@
 namespace cairn::kv {
 namespace {
 
-/// A walk reads so many keys of a lease at most, and then their entries.
+/// A walk reads up to this many member rows, and then the entries of their keys.
 constexpr std::size_t kMembersAtATime = 512;
 
 std::string LeaseKey(api::LeaseId id) { return "l" + OrderedU64(id); }
@@ -106,7 +106,7 @@ void Leases::Attach(api::LeaseId id, std::string_view key) {
 bool Leases::Walk(api::LeaseId id, const Store& store, KeyBudget* budget,
                   const VisitMember& visit) {
   const std::string prefix = MemberKey(id, "");
-  // Without its end, the scan would step over the erased members of all later leases.
+  // Without an upper bound, the scan would step over the tombstones of all later leases.
   const std::string end = api::EndOfPrefix(prefix);
   std::string from = std::exchange(next_member_, {}).value_or(prefix);
   while (!from.empty() && !budget->IsSpent()) {

@@ -1,14 +1,15 @@
 #pragma once
-// The leases of the store, and the keys that belong to each. When a lease ends, its keys are deleted.
-// How long a lease lives is known here; whether it was kept alive is not, because that is no matter of
-// the chain (core/replica/leases/lease_clock.h).
+// The store's leases and the keys attached to them. Revoking a lease deletes its keys. This class
+// knows each lease's TTL, but not its keep-alives, which are not recorded in the chain
+// (core/replica/leases/lease_clock.h).
 //
-// In the table:
-//   "l" lease (8, BE)       u32 seconds | u32 number of its "m" records | u64 slot of the grant |
-//                          u64 slot at which keys that belong to it no longer were last forgotten |
-//                          16 bytes, who was granted it | from cluster version 2 on, unless it is 0:
-//                          u32 number of the "m" records that its last sweep has kept
-//   "m" lease (8, BE) key   empty: the key was attached. It may belong to another lease by now.
+// Each attached key has a member row. The row stays when the key is deleted or moves to another
+// lease; it is then stale until a sweep erases it.
+//
+//   "l" lease (8, BE)       u32 seconds | u32 number of member rows | u64 slot of the grant |
+//                           u64 slot of the last sweep by EnsureCapacity | 16 bytes owner |
+//                           from cluster version 2 on, unless 0: u32 rows kept by the last Sweep
+//   "m" lease (8, BE) key   a member row; its value is empty
 
 #include <deque>
 #include <functional>
@@ -30,55 +31,54 @@ class Leases {
  public:
   struct Lease {
     std::uint32_t seconds = 0;
-    std::uint32_t keys = 0;
-    Slot granted = 0;  ///< An id can be granted again after its lease has ended.
-    Slot swept = 0;    ///< See MakeRoom.
+    std::uint32_t keys = 0;  ///< Number of member rows, including stale ones.
+    Slot granted = 0;        ///< Distinguishes leases that reuse an id.
+    Slot swept = 0;          ///< See EnsureCapacity.
     Author owner = {};
     std::uint32_t kept = 0;  ///< See Sweep.
   };
-  /// The table is not owned and must outlive this object. A lease with at most `few_keys` is not swept.
+  /// Loads the leases from the table, which is not owned and must outlive this object. Sweep skips
+  /// a lease with fewer than `min_sweep_keys` member rows.
   explicit Leases(Table* table, std::size_t few_keys = kPieceKeys);
 
-  /// The key of an "m" record.
   [[nodiscard]] static std::string MemberKey(api::LeaseId id, std::string_view key);
 
-  /// False if there are too many leases, or if the owner has its part of them.
+  /// Returns false if the store has kMaxLeases leases, or if `owner` has used up its share.
   [[nodiscard]] bool HasRoomFor(const Author& owner) const;
-  /// False if there is one with this id.
+  /// Creates a lease. Returns false if the id is in use.
   bool Grant(const api::LeaseGrant& grant, Slot slot, const Author& owner = {});
-  /// At cluster version 1 (first_version.h): whether so many more keys can be attached, after keys that belong to the lease no longer were
-  /// forgotten if need be: that looks at all of them, so it happens once in a block at most. False, too,
-  /// if there is no such lease.
+  /// Returns whether the lease exists and can take `keys` more keys at cluster version 1
+  /// (first_version.h). Erases stale member rows if needed, but at most once per block, because
+  /// that reads all of the lease's rows.
   bool MakeRoom(api::LeaseId id, std::size_t keys, const Store& store, Slot slot);
-  /// From cluster version 2 on, before a key is attached: forgets the keys that belong to the lease no
-  /// longer, if its records have doubled since the last sweep. False if it has paused, because the budget
-  /// is spent: then the next call that changes anything must be the same one.
+  /// Erases the lease's stale member rows if its rows have doubled since the last sweep. From
+  /// cluster version 2 on, call it before Attach. Returns false if it paused because the budget is
+  /// spent; the caller must then repeat the call before it changes anything else.
   bool Sweep(api::LeaseId id, const Store& store, KeyBudget* budget);
-  /// Attaches the key. Requires: there is such a lease.
+  /// Requires: the lease exists.
   void Attach(api::LeaseId id, std::string_view key);
   [[nodiscard]] bool Has(api::LeaseId id) const { return leases_.contains(id); }
-  /// Whether there is such a lease for who sent the request.
+  /// Returns whether the lease exists and the request's author may use it.
   [[nodiscard]] bool IsFor(const Request& request, api::LeaseId id) const;
-  /// A key that its end would delete now, and that begins with none of the prefixes. If kMaxLeaseKeys such
-  /// keys have left the lease and are not forgotten yet, the next one counts, too.
+  /// Returns a key of the lease that starts with none of the prefixes, if there is one. To bound
+  /// the work, it may return a stale key if more than kMaxLeaseKeys rows are outside the prefixes.
   [[nodiscard]] std::optional<std::string> KeyOutside(api::LeaseId id,
                                                       const std::vector<std::string>& prefixes,
                                                       const Store& store) const;
-  /// Deletes the keys of the lease, records each of them, and ends the lease. It pauses like Sweep.
+  /// Deletes the lease and its keys, and records each key in `effects`. Pauses like Sweep.
   bool End(api::LeaseId id, Store* store, Effects* effects, KeyBudget* budget);
 
   [[nodiscard]] const std::map<api::LeaseId, Lease>& all() const { return leases_; }
-  /// Increases whenever a lease is granted or ends. It is not stored.
+  /// Returns a counter of grants and revocations. The counter is not stored.
   [[nodiscard]] std::uint64_t generation() const { return generation_; }
-  /// The ids of the leases with which the last few thousand generations began, the newest last.
+  /// Returns the lease ids of the last few thousand grants and revocations, newest last.
   [[nodiscard]] const std::deque<api::LeaseId>& changed() const { return changed_; }
 
  private:
-  /// `head`: null if the key belongs to the lease no longer.
+  /// `head` is null if the member row is stale.
   using VisitMember = std::function<void(const std::string& key, const RecordHead* head)>;
-  /// Visits the attached keys from next_member_ on. False if it has paused.
+  /// Visits the member rows, resuming at next_member_. Returns false if it paused.
   bool Walk(api::LeaseId id, const Store& store, KeyBudget* budget, const VisitMember& visit);
-  /// The walk of a sweep.
   bool Forget(api::LeaseId id, const Store& store, KeyBudget* budget);
   void Save(api::LeaseId id, const Lease& lease);
   void BeginGeneration(api::LeaseId id);

@@ -1,8 +1,9 @@
 #pragma once
-// A piece of the effects of a block (changes.h): some keys of one long delete, in ascending order.
+// A chunk of a block's effects (changes.h): consecutive keys of one large delete, in ascending
+// order. Each chunk has its own row, so that readers can process such a delete in short steps.
 //
-// In the table:
-//   "e" slot (8, BE) number (4, BE)   for each key: varint length | key | varint created | varint version
+//   "e" slot (8, BE) number (4, BE)   for each key: varint length | key | varint created |
+//                                     varint version
 
 #include <cstddef>
 #include <cstdint>
@@ -16,19 +17,18 @@
 
 namespace cairn::kv {
 
-/// A piece has at most so many keys.
 inline constexpr std::size_t kPieceKeys = 4096;
 
 class Piece {
  public:
   struct Deleted {
-    std::string_view key;  ///< It lies in the piece.
-    Age age = {};          ///< What the key had before.
+    std::string_view key;  ///< Points into the chunk.
+    Age age = {};          ///< Before the delete.
   };
 
-  /// Requires: the effects of the applied block at `slot` have a piece with this number.
+  /// Loads a chunk of the applied block at `slot`. Requires: the chunk exists.
   Piece(const Table& table, Slot slot, std::size_t number);
-  /// Reads bytes that Append has made.
+  /// Decodes bytes that were built with Append.
   explicit Piece(std::string bytes);
   Piece(const Piece&) = delete;
   Piece& operator=(const Piece&) = delete;
@@ -37,9 +37,9 @@ class Piece {
   static void Append(std::string_view key, const Age& age, std::string* bytes);
 
   [[nodiscard]] const std::vector<Deleted>& all() const { return all_; }
-  /// Null if the piece does not have the key.
+  /// Returns null if the chunk does not contain the key.
   [[nodiscard]] const Deleted* Find(std::string_view key) const;
-  /// The memory that it takes.
+  /// Returns the chunk's memory usage.
   [[nodiscard]] std::size_t bytes() const { return bytes_.size() + all_.size() * sizeof(Deleted); }
 
  private:

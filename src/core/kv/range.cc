@@ -11,21 +11,20 @@
 namespace cairn::kv {
 namespace {
 
-/// A part passes over so many times as much as it returns: counting costs less than sending.
+/// A part may count this many times as much as it may return: counting is cheaper than sending.
 constexpr std::size_t kCountedPerSent = 4;
 
-/// Whether the call has only what older releases know.
+/// Returns whether the call uses only options that older releases support.
 bool IsPlain(const api::RangeCall& range) {
   return range.filter == api::RevisionFilter{} && !range.counts_rest && range.lease == 0;
 }
 
-/// Makes one part.
 class PartReader {
  public:
   PartReader(const TableView& table, const api::RangeCall& range, const PartLimits& limits)
       : table_(table), range_(range), limits_(limits), is_plain_(IsPlain(range)) {}
 
-  /// `present`, if not null, is the store in the table.
+  /// `store`, if not null, must be the store on top of the table.
   api::RangePart Read(const ReadPoint& at, const Store* present) && {
     part_ = {.slot = at.slot, .revision = at.revision, .compacted = at.compacted};
     if (range_.to.empty() || range_.from < range_.to) {
@@ -40,7 +39,7 @@ class PartReader {
  private:
   [[nodiscard]] bool IsFull() const { return range_.limit != 0 && admitted_ >= range_.limit; }
 
-  /// These two return where they gave up, if they did.
+  /// These two return the key to resume at if they stopped at a scan limit, or else "".
   std::string ScanKeys(const Store* present) {
     // A lookup costs a fraction of a scan, and etcd's clients read each key as a range.
     if (present != nullptr && range_.to == api::KeyAfter(range_.from)) {
@@ -74,7 +73,7 @@ class PartReader {
         note, {.most_erased = limits_.erased});
     bool goes_on = true;
     const auto add = [&](const EntryView& entry) {
-      // A member may belong to another lease by now.
+      // The member row may be stale.
       return goes_on = HeadOf(entry).lease != range_.lease || Add(entry);
     };
     ScanEntriesOfKeys(table_, members, add);
@@ -100,7 +99,7 @@ class PartReader {
     }
     const bool is_admitted = !IsFull() && Admits(entry);
     const bool is_sent = is_admitted && !range_.count_only;
-    // A part with a raised limit takes no more memory than that limit, or than a usual part.
+    // With a raised limit, a part never exceeds that limit, unless a default-sized part would too.
     const bool has_enough_bytes =
         sent_bytes_ >= limits_.bytes ||
         (sent_bytes_ >= kMaxRangeBytes && sent_bytes_ + entry.bytes() > limits_.bytes);
@@ -112,8 +111,8 @@ class PartReader {
     }
     ++part_.count;
     admitted_ += is_admitted ? 1 : 0;
-    // Values count even if they are not sent: callers cut their reads and deletes where parts end.
-    // A count of the rest cuts nothing, so it pays only for the bytes that it reads.
+    // Unsent values count too, because callers split their reads and deletes where parts end. With
+    // counts_rest nothing is split, so only the bytes actually read count.
     (is_sent ? sent_bytes_ : passed_bytes_) +=
         !is_sent && range_.counts_rest ? entry.key.size() + entry.record.size() : entry.bytes();
     if (is_sent) {
@@ -122,14 +121,14 @@ class PartReader {
     return true;
   }
 
-  /// A plain part ends at the same key, with or without tallies.
+  /// Counts a run of entries without visiting them. A plain part ends at the same key either way.
   bool Take(const Tally& tally) {
     const std::uint64_t count = part_.count + tally.entries;
     const bool needs_no_heads =
         range_.counts_rest ? range_.count_only || IsFull()
                            : range_.limit == 0 ||
                                  (range_.filter == api::RevisionFilter{} && count <= range_.limit);
-    const std::uint64_t bytes = range_.counts_rest ? 0 : tally.bytes;  // They are never read.
+    const std::uint64_t bytes = range_.counts_rest ? 0 : tally.bytes;  // It reads no values.
     if (!needs_no_heads || count > kCountedPerSent * limits_.entries ||
         passed_bytes_ + bytes > kCountedPerSent * limits_.bytes) {
       return false;
@@ -140,9 +139,9 @@ class PartReader {
     return true;
   }
 
-  /// The scan has given up at `rest`, which may be no entry's key.
+  /// Ends the part after the scan stopped at `rest`, which need not be an existing key.
   void EndAt(std::string rest, const Store* present) {
-    // A client that asks for one more entry than it wants takes `next` for that one, so it must exist.
+    // A client that asks for one extra entry takes `next` to be that entry, so the key must exist.
     const bool tells_of_more = is_plain_ && range_.view == api::View::kPresent &&
                                !part_.entries.empty() && part_.count + 1 == range_.limit;
     const auto add = [this](const EntryView& entry) { return Add(entry) && !IsFull(); };
@@ -164,7 +163,7 @@ class PartReader {
   const PartLimits& limits_;
   const bool is_plain_;
   api::RangePart part_;
-  std::uint64_t admitted_ = 0;  // what counts towards the limit
+  std::uint64_t admitted_ = 0;  // entries that count towards range_.limit
   std::size_t sent_bytes_ = 0;
   std::size_t passed_bytes_ = 0;
 };
@@ -173,7 +172,7 @@ class PartReader {
 
 bool PrepareRange(const StateMachine& machine, const api::RangeCall& range,
                   const PartLimits& limits) {
-  // Only a part with one entry, at `from`, can't end before that entry (PartReader::EndAt).
+  // Only a part whose single entry is at `from` has to scan on to the next key (PartReader::EndAt).
   const bool may_look_far =
       range.view == api::View::kPresent && range.limit == 2 && !range.count_only && IsPlain(range);
   return !may_look_far ||
@@ -200,7 +199,7 @@ Result<api::RangePart> ReadKeys(
   api::RangePart part{.revision = range.revision};
   std::size_t bytes = 0;
   for (const std::string& key : range.keys) {
-    if (!IsIn(range, key)) {  // Only the range was checked against the caller's rights.
+    if (!IsIn(range, key)) {  // Permissions were checked only for the range.
       return Status::Usage("a key lies outside the range");
     }
     one.from = key;

@@ -6,7 +6,8 @@
 namespace cairn::kv {
 namespace {
 
-/// The skip that has left out the revision of a read, or behind which a watch may have seen lost changes.
+/// Returns the skip that covers the revision of a read, or before which a watch may have seen
+/// changes that are lost. Returns null if there is none.
 const Skip* SkipOver(const StateMachine& machine, const api::RangeCall& call) {
   if (call.view != api::View::kChanges) {
     return machine.skips().Over(call.revision);
@@ -46,7 +47,7 @@ Revision FirstReadable(const StateMachine& machine, const Base& base, const api:
                                    skip == nullptr ? 0 : skip->to + 1});
   const Skip* over = machine.skips().Over(first);
   if (over == nullptr && call.view == api::View::kChanges && first > 0) {
-    over = machine.skips().Doubting(first - 1);  // A watch from `first` stands at that revision.
+    over = machine.skips().Doubting(first - 1);  // A watch from `first` has seen `first - 1`.
   }
   return over == nullptr ? first : over->to + 1;
 }

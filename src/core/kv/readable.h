@@ -1,6 +1,6 @@
 #pragma once
-// How far back the past can be read. Three things end it: a compaction, which a call that goes on passes;
-// skipped revisions (skips.h); and the node's base (base.h).
+// Decides how far back history can be read. There are three limits: compaction (which does not stop
+// a call that continues an earlier one), skipped revisions (skips.h), and the node's base (base.h).
 
 #include "api/range.h"
 #include "base/common/status.h"
@@ -9,13 +9,13 @@
 
 namespace cairn::kv {
 
-/// Compacted, with the reason, if the call begins where the past can't be read.
+/// Returns kCompacted, with the reason, if the call begins at a revision that can't be read.
 [[nodiscard]] Status CheckReadable(const StateMachine& machine, const Base& base,
                                    const api::RangeCall& call);
-/// The revision that an answer names if the call was refused as Compacted.
+/// Returns the revision to report to a client whose call failed with kCompacted.
 [[nodiscard]] Revision FirstReadable(const StateMachine& machine, const Base& base,
                                      const api::RangeCall& call);
-/// The answer to a read below the base.
+/// Returns the kCompacted status for a read below the base.
 [[nodiscard]] Status Pruned(const Base& base);
 
 }  // namespace cairn::kv

@@ -1,6 +1,6 @@
 #pragma once
-// How old the keys were that the last blocks deleted, in memory. The store no longer knows that, and a
-// watch needs it to tell the puts before such a deletion without the index of versions (history.h).
+// An in-memory cache of the ages of recently deleted keys. The store no longer has these ages, and
+// a watch needs them to report the puts before a delete without the version index (history.h).
 
 #include <cstddef>
 #include <map>
@@ -14,7 +14,7 @@ namespace cairn::kv {
 
 class RecentDeletions {
  public:
-  /// `ages`: of the keys that the block deleted, in order, but for those in pieces (piece.h).
+  /// Stores the ages of the keys that a block deleted, in order, except for keys in chunks.
   void Add(Slot slot, std::vector<Age> ages) {
     if (ages.empty()) {
       return;
@@ -26,14 +26,14 @@ class RecentDeletions {
     keys_ += ages.size();
     blocks_.emplace(slot, std::move(ages));
   }
-  /// Empty if the block deleted nothing, or if that is too long ago.
+  /// Returns an empty span if the block deleted nothing or has been evicted.
   [[nodiscard]] std::span<const Age> Find(Slot slot) const {
     const auto found = blocks_.find(slot);
     return found == blocks_.end() ? std::span<const Age>() : found->second;
   }
 
  private:
-  /// Beside those of the newest block. They take 3 MB at most.
+  /// Excludes the newest block's keys. Bounds the memory use to 3 MB.
   static constexpr std::size_t kMostKeys = 32'768;
 
   std::map<Slot, std::vector<Age>> blocks_;

@@ -1,7 +1,7 @@
 #pragma once
-// The results of the last transactions, in memory. A session remembers the outcome of a transaction
-// (R10), but not what it read, because that may be much. So a client that asks again soon gets the
-// same results, and one that asks late learns only the outcome.
+// An in-memory cache of the results of recent transactions. A session stores a transaction's
+// outcome (R10), but not what it read, which may be large. So a client that retries soon gets the
+// same results, and a client that retries late gets only the outcome.
 
 #include <cstddef>
 #include <cstdint>
@@ -16,7 +16,7 @@ namespace cairn::kv {
 
 class RecentResults {
  public:
-  /// Bytes of memory that Trim leaves.
+  /// `max_bytes` is the memory use to which Trim shrinks the cache.
   explicit RecentResults(std::size_t most = std::size_t{16} << 20) : most_(most) {}
 
   void Add(ClientId client, Sequence sequence, std::string result) {
@@ -28,8 +28,8 @@ class RecentResults {
       order_.emplace_back(client, sequence);
     }
   }
-  /// Drops the oldest results that have no room, but never the newest one. Call it before a block, so
-  /// that all results of a block are there for its answers.
+  /// Evicts the oldest results beyond the limit, but never the newest. Call it before a block, so
+  /// that all of the block's results are available for its replies.
   void Trim() {
     while (bytes_ > most_ && order_.size() > 1) {
       const auto oldest = results_.find(order_.front());
@@ -38,14 +38,14 @@ class RecentResults {
       order_.pop_front();
     }
   }
-  /// Empty if it is no longer there.
+  /// Returns "" if the result is not cached.
   [[nodiscard]] std::string Find(ClientId client, Sequence sequence) const {
     const auto found = results_.find({client, sequence});
     return found == results_.end() ? std::string() : found->second;
   }
 
  private:
-  static constexpr std::size_t kBeside = 160;  // Bytes that an entry takes beside its result.
+  static constexpr std::size_t kBeside = 160;  // Bytes.
 
   std::size_t most_;
   std::size_t bytes_ = 0;

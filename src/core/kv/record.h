@@ -1,17 +1,16 @@
 #pragma once
-// How the store keeps the entry of a key in the table.
+// The record format, in which the store keeps a key's entry in the table.
 //
-//   record   u8 flags: 1 continues, 2 placed, 4 separate | varint slot | varint revision |
+//   record   u8 flags: 1 delta, 2 placed, 4 separate | varint slot | varint revision |
 //            varint revision - created | varint version | varint lease | value
 //
-// A separate record has "u32 size | u64 XXH3" instead of its value (storage/state/separate_values.h).
+// A separate record has "u32 size | u64 XXH3" as its value (storage/state/separate_values.h).
 //
-// A put does not read what it replaces, because that would take longer than the put itself. It
-// writes a record that continues: it counts `created` and `version` from itself on. MergedRecord
-// adds what the older record of the key says. The table does that when it has both at hand: within
-// an overlay, in a merge of RocksDB's files, or for a reader who wants to know. A record that is
-// merged a second time changes nothing: while an overlay is written to the database, a reader may
-// find it in both.
+// A put does not read the record that it replaces, because the read would take longer than the put.
+// It writes a delta record, which continues the older record: its `created` and `version` count
+// only from this put on. The table merges the two (MergedRecord) when it has both at hand: in an
+// overlay, in a RocksDB compaction, or for a reader that needs these fields. Merging is idempotent,
+// because a reader may find a record in both an overlay and the database during a flush.
 
 #include <array>
 #include <cstddef>
@@ -24,7 +23,7 @@
 
 namespace cairn::kv {
 
-/// What a block does not say of a key that it puts or deletes.
+/// When a key was created and how often it has been put since. Blocks do not record either.
 struct Age {
   Revision created = 0;
   std::uint64_t version = 0;
@@ -32,11 +31,11 @@ struct Age {
 
 /// A key's entry without its value.
 struct RecordHead {
-  bool continues = false;     ///< `created` and `version` lack what an older record may say.
-  Slot slot = 0;              ///< Of the block that last wrote the key.
-  Revision revision = 0;      ///< At which the key was last written (etcd: mod_revision).
-  Revision created = 0;       ///< At which it was created (etcd: create_revision).
-  std::uint64_t version = 0;  ///< Number of puts since then.
+  bool continues = false;     ///< `created` and `version` do not yet include older records.
+  Slot slot = 0;              ///< The block that last wrote the key.
+  Revision revision = 0;      ///< Revision of the last put (etcd: mod_revision).
+  Revision created = 0;       ///< Revision of the first put (etcd: create_revision).
+  std::uint64_t version = 0;  ///< Number of puts since the creation.
   std::uint64_t lease = 0;    ///< 0: none.
   bool placed = false;        ///< Only in old states: storage/migration/placed_values.h.
   bool separate = false;      ///< The value is stored in another row.
@@ -48,7 +47,6 @@ inline constexpr int kContinuesFlag = 1;
 inline constexpr int kPlacedFlag = 2;
 inline constexpr int kSeparateFlag = 4;
 
-/// The encoded form of a head.
 class HeadBytes {
  public:
   explicit HeadBytes(const RecordHead& head);
@@ -59,32 +57,32 @@ class HeadBytes {
   std::size_t size_;
 };
 
-/// Discards the content of `record` but reuses its memory.
+/// Overwrites `record`, reusing its allocation.
 void EncodeRecord(const RecordHead& head, std::string_view value, std::string* record);
-/// `value` receives a view into the record. Requires: the bytes are a record.
+/// Returns the head and points `value` into `record`, which must be well-formed.
 RecordHead DecodeRecord(std::string_view record, std::string_view* value);
 
 [[nodiscard]] inline bool IsSeparate(std::string_view record) {
   return !record.empty() && (record.front() & ~kContinuesFlag) == kSeparateFlag;
 }
-/// Both sizes are the same for a separate record as for its whole form.
+/// These two return the size that applies with the value inline, even for a separate record.
 [[nodiscard]] std::size_t RecordSize(std::string_view record);
 [[nodiscard]] std::size_t ValueSize(std::string_view record);
 
-/// A record on top of an older one of the same key.
+/// The result of merging a record onto an older record of the same key.
 class MergedRecord {
  public:
-  /// `older`: nothing if the key does not exist. `newer` must outlive this object.
+  /// `older` is nullopt if the key does not exist. `newer` must outlive this object.
   MergedRecord(std::optional<std::string_view> older, std::string_view newer);
 
-  /// The record is the head, followed by the value.
+  /// The merged record is head() followed by value().
   [[nodiscard]] std::string_view head() const { return head_.view(); }
   [[nodiscard]] std::string_view value() const { return value_; }
   [[nodiscard]] bool continues() const { return continues_; }
   [[nodiscard]] std::string Text() const;
 
  private:
-  /// Sets value_ and continues_.
+  /// Also sets value_ and is_delta_.
   RecordHead Merge(std::optional<std::string_view> older, std::string_view newer);
 
   std::string_view value_;

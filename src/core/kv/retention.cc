@@ -17,7 +17,7 @@ Checkpoint ReadCheckpointFields(Reader* r) {
 }  // namespace
 
 void Retention::Retain(const RetentionPolicy& wanted) {
-  // The file of a checkpoint has the hashes that the policy at its slot keeps.
+  // A checkpoint file contains the hashes that the policy at its slot keeps.
   if (wanted.drop_hashes != policy.drop_hashes ||
       (wanted.kind == RetentionPolicy::Kind::kAll && !ordered)) {
     Withdraw();
@@ -26,7 +26,7 @@ void Retention::Retain(const RetentionPolicy& wanted) {
 }
 
 bool Retention::Agree(const PruneRecord& record, Slot slot) {
-  // The revisions are not compared: a node whose own is wrong must still learn the agreed digest.
+  // Revisions are not compared: a node with a wrong revision must still learn the agreed digest.
   if (record.slot != pending.slot) {
     return false;
   }

@@ -1,14 +1,15 @@
 #pragma once
-// What the records of base/common/retention.h have made of the state: the policy, the checkpoint that waits for
-// its kPrune, and the last one that got it. It depends only on the blocks, not on a node's files or base.
+// The replicated state of pruning: the retention policy, the pending checkpoint that waits for its
+// kPrune, and the last agreed checkpoint. It depends only on the blocks, not on a node's files or
+// base. These requests (base/common/retention.h) change it:
 //
-//   kRetain      sets the policy. It withdraws the pending checkpoint if it changes drop_hashes, or if it
-//                says "all" and nobody ordered that checkpoint
-//   kCheckpoint  becomes the pending checkpoint, in place of any other. It must be alone in its block
+//   kRetain      sets the policy. It withdraws the pending checkpoint if it changes drop_hashes, or
+//                if the policy is "all" and no admin ordered that checkpoint
+//   kCheckpoint  replaces the pending checkpoint. It must be alone in its block
 //   kPrune       makes the pending checkpoint the agreed one. It must name that checkpoint
 //
-//   "p"   the policy as in kRetain | u64 gate | u64 hashes_from | pending | u8 ordered | agreed |
-//         32 digest | u64 slot of its kPrune
+//   "p"   policy as in kRetain | u64 enabled_at | u64 hashes_from | pending | u8 ordered | agreed |
+//         32 digest | u64 agreed_at
 //         pending and agreed: u64 slot | 32 hash | u64 time | u64 revision | u32 cluster version
 
 #include <optional>
@@ -21,9 +22,9 @@
 
 namespace cairn::kv {
 
-/// The block of a kCheckpoint, and the state after it.
+/// Identifies the block of a kCheckpoint request, and the state after that block.
 struct Checkpoint {
-  Slot slot = 0;  ///< 0: there is none.
+  Slot slot = 0;  ///< 0 if there is no checkpoint.
   Hash hash = {};
   Micros time = 0;
   Revision revision = 0;
@@ -34,16 +35,17 @@ struct Checkpoint {
 
 struct Retention {
   RetentionPolicy policy = {};
-  Slot gate = 0;         ///< The slot of the kVersion that raised the version to 3 or above.
-  Slot hashes_from = 0;  ///< The last checkpoint that was agreed under drop_hashes; 0: none.
+  Slot gate = 0;         ///< Slot of the kVersion that raised the version to 3 or above.
+  Slot hashes_from = 0;  ///< Slot of the last checkpoint agreed under drop_hashes, or 0.
   Checkpoint pending = {};
   bool ordered = false;  ///< See CheckpointRecord.
   Checkpoint agreed = {};
-  Hash digest = {};    ///< Of the agreed checkpoint.
-  Slot agreed_at = 0;  ///< The slot of its kPrune.
+  Hash digest = {};    ///< The agreed checkpoint's digest.
+  Slot agreed_at = 0;  ///< Slot of the agreed checkpoint's kPrune.
 
-  /// These two apply a well-formed record. Agree returns false if it has no effect.
+  /// Applies a well-formed kRetain.
   void Retain(const RetentionPolicy& wanted);
+  /// Applies a well-formed kPrune. Returns false if it does not name the pending checkpoint.
   [[nodiscard]] bool Agree(const PruneRecord& record, Slot slot);
   void Withdraw() {
     pending = {};
@@ -56,9 +58,9 @@ struct Retention {
 inline constexpr std::string_view kRetentionRow = "p";
 
 [[nodiscard]] std::string EncodeRetention(const Retention& retention);
-/// Nothing if the row is damaged.
+/// Returns nullopt if the row is damaged.
 [[nodiscard]] std::optional<Retention> DecodeRetention(std::string_view row);
-/// The same for the table's row. Without one, the cluster keeps all blocks.
+/// Decodes the table's row like DecodeRetention. Without a row, the policy is to keep all blocks.
 [[nodiscard]] std::optional<Retention> RetentionOf(const Table& table);
 
 }  // namespace cairn::kv

@@ -1,8 +1,8 @@
 #pragma once
-// The revisions that the store has skipped (kSkip, core/chain/closing.h). A history that was lost may have given
-// them out, so no read or watch may take them for revisions of this store.
+// The revisions that the store skipped at a restore or recovery (kSkip, core/chain/closing.h). The
+// lost history may have issued them, so no read or watch may treat them as revisions of this store.
 //
-//   "g"   for each skip, oldest first: u64 slot | u64 sure | u64 from | u64 to
+//   "g"   for each skip, oldest first: u64 slot | u64 common_until | u64 from | u64 to
 
 #include <vector>
 
@@ -13,23 +13,24 @@ namespace cairn::kv {
 
 struct Skip {
   Slot slot = 0;
-  /// Up to this revision the lost history is this one. Above it, `recover` has kept blocks that nobody
-  /// knew as decided, and the lost nodes may have decided others.
+  /// The last revision at which the lost history is known to equal this one. Above it, `recover`
+  /// kept blocks that were not known to be decided, and the lost nodes may have decided others.
   Revision sure = 0;
-  Revision from = 0;  ///< The store has had these two, and none between them.
+  Revision from = 0;  ///< The store went directly from revision `from` to `to`.
   Revision to = 0;
 };
 
 class Skips {
  public:
-  /// Loads them. `table` is not owned. Requires: IsWhole.
+  /// Loads the skips from the table, which is not owned. Requires: IsValid(*table).
   explicit Skips(Table* table);
   [[nodiscard]] static bool IsWhole(const Table& table);
 
   void Add(const Skip& skip);
-  /// The skip that has left out the revision; null if there is none.
+  /// Returns the skip with from < revision < to, or null.
   [[nodiscard]] const Skip* Over(Revision revision) const;
-  /// The skip before which a lost history may have had other changes at the revision; null if there is none.
+  /// Returns the skip with common_until < revision < to, or null. At such a revision, the lost
+  /// history may have had other changes.
   [[nodiscard]] const Skip* Doubting(Revision revision) const;
   [[nodiscard]] const std::vector<Skip>& all() const { return all_; }
 

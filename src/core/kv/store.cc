@@ -8,14 +8,14 @@
 namespace cairn::kv {
 namespace {
 
-/// A scan remembers a gap when it has stepped over so many erased entries.
+/// A scan records a gap after it has stepped over this many tombstones.
 constexpr std::size_t kErasedOfAGap = 1024;
-/// A read looks for gaps in at most so many short scans, each of which steps over so many erased entries.
+/// A read probes for gaps with a few short scans, each limited to a few tombstones.
 constexpr std::size_t kGapProbes = 8;
 constexpr std::size_t kErasedOfAProbe = 64;
-/// A delete reads so many keys at most, or steps over so many erased entries, and then erases what it has read.
+/// A delete scans up to this many keys or tombstones, and then erases the keys that it found.
 constexpr std::size_t kDeletedAtATime = 2048;
-/// A look-up in the files of a table takes as long as a scan of so many entries.
+/// A point lookup in a table's files costs as much as scanning this many entries.
 constexpr std::size_t kEntriesOfALookUp = 8;
 
 std::string Prefixed(std::string_view key) { return kEntryPrefix + std::string(key); }
@@ -231,7 +231,7 @@ std::size_t Store::FillValues(const std::vector<std::size_t>& places, std::size_
   std::size_t bytes = 0;
   ScanViews({all[*place].key, api::KeyAfter(all[places.back()].key)},
             [&](const EntryView& present) {
-              bytes += present.bytes();  // It may have been read, wanted or not.
+              bytes += present.bytes();  // Unwanted entries may have been read, too.
               if (present.key == all[*place].key) {
                 all[*place++].value = present.Copy().value;
               }
@@ -258,7 +258,7 @@ std::string Store::ScanSome(std::string_view from, std::string_view to,
     return goes_on = visit(entry);
   };
   const TableView::Take take = how.take;
-  if (take) {  // A tally does not name its first key.
+  if (take) {  // A tally does not include its first key.
     how.take = [&](const Tally& tally) { return first && take(tally); };
   }
   const std::size_t most = how.most_erased;

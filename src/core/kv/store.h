@@ -1,5 +1,6 @@
 #pragma once
-// The store: the entries of the keys, in the table. Its records are described in record.h.
+// The clients' keys and values, stored as records (record.h) in the state machine's table. Every
+// key range here includes `from` and excludes `to`; an empty `to` means no upper bound.
 
 #include <functional>
 #include <optional>
@@ -19,13 +20,13 @@ namespace cairn::kv {
 
 using api::Entry;
 
-/// In the table, this byte stands before each key of the store.
+/// Prefixes each of the store's keys in the table.
 inline constexpr char kEntryPrefix = 'k';
 
-/// An entry whose bytes lie in a table.
+/// An entry that points into a table's bytes.
 struct EntryView {
   std::string_view key;
-  std::string_view record;           ///< core/kv/record.h
+  std::string_view record;           ///< See record.h.
   const TableView* table = nullptr;  ///< Copy loads the value from it if the record is separate.
 
   [[nodiscard]] Entry Copy() const;
@@ -36,20 +37,21 @@ struct EntryView {
   }
   [[nodiscard]] std::size_t bytes() const { return key.size() + RecordSize(record); }
 };
-/// The entry that the change has replaced. It has no key if the change has created its key.
+/// Returns the entry that the change replaced, or an empty entry if the change created its key.
 [[nodiscard]] Entry EntryBefore(const UndoLog::Undo& change);
-/// Every key of the store in that table with from <= key < to (an empty `to`: to the end) in order,
-/// until visit returns false. `visit` must not change the table.
+/// Visits the entries in [from, to) in order, until `visit` returns false. `visit` must not change
+/// the table.
 void ScanEntries(const TableView& table, std::string_view from, std::string_view to,
                  const std::function<bool(const EntryView& entry)>& visit);
-/// As ScanEntries, but it may give up, and returns the key at which it did (TableView::ScanSome).
+/// Works like ScanEntries, but may stop early and return the key to resume at
+/// (TableView::ScanSome).
 [[nodiscard]] std::string ScanSomeEntries(const TableView& table, std::string_view from,
                                           std::string_view to,
                                           const std::function<bool(const EntryView& entry)>& visit,
                                           TableView::Some how);
 
-/// Like ScanEntries, but only for these keys. One scan reads them as long as they lie close together.
-/// Requires: the keys ascend.
+/// Works like ScanEntries, but visits only `keys`, which must be in ascending order. Uses a single
+/// scan as long as the keys are close together.
 void ScanEntriesOfKeys(const TableView& table, const std::vector<std::string>& keys,
                        const std::function<bool(const EntryView& entry)>& visit);
 
@@ -58,60 +60,61 @@ class Store {
   /// The table is not owned and must outlive this object.
   explicit Store(Table* table) : table_(table) {}
 
-  /// Where a change stands: the slot of its block, and the revision that it makes.
+  /// The slot of a change's block, and the revision that the change creates.
   struct At {
     Slot slot = 0;
     Revision revision = 0;
   };
 
   void Put(std::string_view key, std::string_view value, std::uint64_t lease, const At& at);
-  /// Returns how old the key was; nothing if there is no such key.
+  /// Deletes the key and returns its age, or nullopt if the key does not exist.
   std::optional<Age> Delete(std::string_view key);
-  /// Deletes a key without a look at its entry.
+  /// Deletes the key without reading its entry.
   void Erase(std::string_view key);
-  /// Deletes the entries of the span in order, until `admit` refuses one. False if it has paused, because
-  /// the budget is spent: then the span is what is left.
+  /// Deletes the entries of `keys` in order, until `admit` rejects one. Returns false if it paused
+  /// because the budget is spent; `keys` is then the remaining span.
   bool DeleteSome(api::KeySpan* keys, KeyBudget* budget,
                   const std::function<bool(const EntryView& entry)>& admit);
 
   [[nodiscard]] std::optional<Entry> Get(std::string_view key) const;
-  /// Like Get, without the value.
+  /// Works like Get, but omits the value.
   [[nodiscard]] std::optional<RecordHead> GetHead(std::string_view key) const;
-  /// GetHead of each key. Requires: they ascend. Keys that lie close together are read by one scan.
+  /// Returns GetHead of each key. Keys that are close together are read with a single scan.
+  /// Requires: the keys are in ascending order.
   [[nodiscard]] std::vector<std::optional<RecordHead>> GetHeads(
       const std::vector<std::string>& keys, KeyBudget* budget) const;
-  /// About the bytes of the value; 0 if there is no such key. Cheaper than reading it.
+  /// Returns the approximate size of the value without reading it, or 0 if the key does not exist.
   [[nodiscard]] std::size_t SizeOf(std::string_view key) const;
-  /// Like Get, but `created` and `version` are 0: finding them may take a read from the disk.
+  /// Works like Get, but leaves `created` and `version` 0, because they may need a disk read.
   [[nodiscard]] std::optional<Entry> GetLatest(std::string_view key) const;
   [[nodiscard]] const Table& table() const { return *table_; }
   [[nodiscard]] const UndoLog& undo_log() const { return undo_log_; }
   [[nodiscard]] UndoLog& undo_log() { return undo_log_; }
-  /// As ScanEntries.
+  /// See ScanEntries.
   void Scan(std::string_view from, std::string_view to,
             const std::function<bool(const Entry& entry)>& visit) const {
     ScanEntries(*table_, from, to,
                 [&visit](const EntryView& entry) { return visit(entry.Copy()); });
   }
-  /// Like Scan, but it copies no entry, and skips the known gaps.
+  /// Works like Scan, but copies no entry and skips the known gaps.
   void ScanViews(const api::KeySpan& keys,
                  const std::function<bool(const EntryView& entry)>& visit) const;
-  /// Like ScanSomeEntries, but it skips and extends the first few gaps of the range. So repeated reads of a
-  /// queue or a lock step over each deleted key about once.
+  /// Works like ScanSomeEntries, but skips and extends the first few gaps of the range, so that
+  /// repeated reads of a queue or a lock step over each tombstone about once.
   [[nodiscard]] std::string ScanSome(std::string_view from, std::string_view to,
                                      const std::function<bool(const EntryView& entry)>& visit,
                                      TableView::Some how) const;
-  /// Gives the entries at these places their present values. Returns how many of all entries fit into about
-  /// `most_bytes`; later ones may lack their values. Requires: the keys at the places ascend and exist.
+  /// Fills in the current values of the entries at `indexes`, whose keys must exist and ascend.
+  /// Returns how many leading entries fit into about `max_bytes`; later entries may lack values.
   [[nodiscard]] std::size_t FillValues(const std::vector<std::size_t>& places,
                                        std::size_t most_bytes, std::vector<Entry>* entries) const;
-  /// Steps over about `most` erased entries before the first entry of the span, and remembers them, so that
-  /// ScanViews need not. False if there are more.
+  /// Steps over about `max_erased` tombstones before the first entry of the range, and caches them
+  /// as gaps for ScanViews. Returns false if more remain.
   [[nodiscard]] bool PassErased(std::string_view from, std::string_view to, std::size_t most) const;
 
  private:
   std::string_view TableKey(std::string_view key);
-  /// Returns where the rest begins if it has stopped after `most_scans` scans of the table.
+  /// Returns the key to resume at if it stopped after `max_scans` scans of the table.
   std::optional<std::string> ScanBetweenGaps(
       std::string_view from, std::string_view to,
       const std::function<bool(const EntryView& entry)>& visit,
@@ -120,7 +123,7 @@ class Store {
   Table* table_;
   mutable Gaps gaps_;
   UndoLog undo_log_;
-  std::string key_;  // Kept only to reuse its memory.
+  std::string key_;  // A buffer that TableKey reuses.
 };
 
 }  // namespace cairn::kv

@@ -1,5 +1,6 @@
 #pragma once
-// The rows of the table that code outside the state machine must know. state_machine.h lists all rows.
+// The table's format versions, and the row keys that code outside the state machine needs.
+// state_machine.h lists all rows.
 
 #include <cstdint>
 #include <string_view>
@@ -10,7 +11,7 @@ namespace cairn::kv {
 
 /// The format of the table, and the first byte of kPositionRow.
 inline constexpr std::uint8_t kTableVersion = 4;
-/// Older releases write this format. It differs only in that records may be placed (record.h).
+/// Written by older releases. It differs only in that records may be placed (record.h).
 inline constexpr std::uint8_t kTableVersionWithPlaces = 5;
 /// This format differs from kTableVersion only in that records may be separate (record.h).
 inline constexpr std::uint8_t kTableVersionWithSeparateValues = 6;
@@ -19,9 +20,9 @@ inline constexpr std::uint8_t kTableVersionWithSeparateValues = 6;
   return version >= kFifthVersion ? kTableVersionWithSeparateValues : kTableVersion;
 }
 
-/// No key is below this one.
+/// The smallest key of the table.
 inline constexpr std::string_view kPositionRow = "a";
-/// The keys of effects (changes.h) and of their pieces begin with the first, and lie below the second.
+/// The key range of all effects (changes.h) and their chunks. The end is exclusive.
 inline constexpr std::string_view kEffectRows = "e";
 inline constexpr std::string_view kBehindEffectRows = "f";
 inline constexpr std::string_view kSignersRow = "i";

@@ -63,9 +63,8 @@ class TransactionRun::Run {
  private:
   struct Chosen {
     const TxnOperation* operation;
-    bool held;  // The comparisons, if it is a transaction.
+    bool held;  // For a nested transaction: whether its comparisons held.
   };
-  /// A delete that has begun.
   struct Deleting {
     api::KeySpan rest = {};
     TxnBudget limit = {};
@@ -79,8 +78,8 @@ class TransactionRun::Run {
     }));
   }
 
-  /// Finds out which operations run. Returns whether the comparisons hold, or nothing if the ranges have
-  /// too many keys.
+  /// Appends the operations that will run to plan_. Returns whether the comparisons hold, or
+  /// nullopt if they exceed the budget.
   std::optional<bool> Choose(const Transaction& transaction) {
     const std::optional<bool> holds = Compares(transaction.compares);
     if (!holds) {
@@ -100,8 +99,8 @@ class TransactionRun::Run {
     return holds;
   }
 
-  /// Why the operations can't run; kOk if they can. It looks at the present store, so the puts of this
-  /// transaction can add a few keys to what it deletes.
+  /// Returns kOk, or the reason why the operations can't run. It checks the store as it is before
+  /// the transaction, whose own puts can still add a few keys to its deletes.
   Code Check() {
     FirstVersionLimits limits(store_, leases_, at_.slot, &checks_);
     Code code = Code::kOk;
@@ -129,7 +128,7 @@ class TransactionRun::Run {
     return Code::kOk;
   }
 
-  /// Adds the operation's part. False if it has paused.
+  /// Runs the operation and appends its result to parts_. Returns false if it paused.
   bool Do(const Chosen& chosen, KeyBudget* budget) {
     if (const auto* const del = std::get_if<TxnDelete>(chosen.operation)) {
       return Delete(*del, budget);
@@ -204,7 +203,7 @@ class TransactionRun::Run {
                    is_first_version_ ? FirstVersionLimits::BudgetOfDelete(transaction_) : kNoLimit};
     }
     Deleting& deleting = *deleting_;
-    std::vector<std::pair<std::string, Age>> gone;  // A scan must not write a piece.
+    std::vector<std::pair<std::string, Age>> gone;  // Buffered: a scan must not write a chunk.
     const auto admit = [&](const EntryView& entry) {
       if (!deleting.limit.Take(entry)) {
         return false;
@@ -233,7 +232,7 @@ class TransactionRun::Run {
     return true;
   }
 
-  /// Nothing if the ranges have too many keys.
+  /// Returns whether all comparisons hold, or nullopt if they exceed the budget.
   std::optional<bool> Compares(const std::vector<Compare>& compares) {
     for (const Compare& compare : compares) {
       bool any = false;
@@ -267,8 +266,7 @@ class TransactionRun::Run {
     return !within ? Code::kTooLarge : found ? Code::kOk : Code::kNotFound;
   }
 
-  /// Adds the entry to the results, if there is room. A part has no gaps: it ends at the first entry that
-  /// does not fit.
+  /// Adds the entry to the results if it fits. A part ends at the first entry that does not fit.
   void Add(const EntryView& entry, bool with_value, TxnPart* part) {
     const std::size_t bytes =
         entry.key.size() + (with_value ? ValueSize(entry.record) : 0) + sizeof(Entry);
@@ -293,10 +291,10 @@ class TransactionRun::Run {
   bool holds_ = false;
   bool changed_ = false;
   std::vector<Chosen> chosen_;
-  std::vector<TxnPart> parts_;  // of the operations that are done
+  std::vector<TxnPart> parts_;  // results of the finished operations
   std::optional<Deleting> deleting_;
   bool too_many_ = false;
-  TxnBudget checks_;  // for Choose and Check
+  TxnBudget checks_;  // for Plan and Check
   TxnBudget gets_;
   std::size_t result_bytes_ = 0;
 };

@@ -1,5 +1,6 @@
 #pragma once
-// Applies a transaction (api/transaction.h) to the store, with pauses in its deletes.
+// Applies a transaction (api/transaction.h) to the store. A large delete or a lease sweep can pause
+// and resume, so that a transaction does not stall the event loop.
 
 #include <memory>
 #include <optional>
@@ -15,27 +16,27 @@
 namespace cairn::kv {
 
 struct Applied {
-  /// kOk; kConditionFailed if a comparison did not hold, so that the operations in `otherwise` ran;
-  /// kTooLarge if nothing was applied, because comparisons have more than kMaxTxnKeys keys or a limit of
-  /// first_version.h is exceeded; kNoLease if nothing was applied, because a
-  /// put names a lease that does not exist for the author; likewise kNotFound for a put that keeps what an absent
-  /// key has, and kCompacted and kFutureRevision for a get at a revision.
+  /// kOk, or kConditionFailed if `otherwise` ran. With these other codes, nothing was applied:
+  ///  - kTooLarge: the checks exceed a TxnBudget, or a limit of cluster version 1 is exceeded.
+  ///  - kNoLease: a put names a lease that does not exist for the author.
+  ///  - kNotFound: a put keeps the value or the lease of an absent key.
+  ///  - kCompacted, kFutureRevision: a get names a revision that can't be read.
   Code code = Code::kOk;
-  bool changed = false;  ///< The revision of `at` was used.
+  bool changed = false;  ///< The store changed, so the revision of Context::stamp was used.
   api::TxnResult result = {};
-  std::size_t puts = 0;  ///< Operations that ran.
+  std::size_t puts = 0;  ///< Number of put operations that ran; likewise `deletes`.
   std::size_t deletes = 0;
 };
 
 class TransactionRun {
  public:
-  /// What the pointers name is not owned and must outlive the run.
+  /// The pointers are not owned and must outlive the run.
   struct Setting {
-    const Request* request = nullptr;  ///< The one that holds the transaction,
-    std::size_t place = 0;             ///< and its place in the block.
+    const Request* request = nullptr;  ///< The request that holds the transaction.
+    std::size_t place = 0;             ///< In the block.
     Store::At at = {};                 ///< Changes get this revision and slot.
     Revision compacted = 0;            ///< The first revision that can be read.
-    bool is_first_version = false;     ///< The rules of first_version.h apply.
+    bool is_first_version = false;     ///< The rules of cluster version 1 apply.
     const Skips* skips = nullptr;
     Store* store = nullptr;
     Leases* leases = nullptr;
@@ -47,8 +48,8 @@ class TransactionRun {
   TransactionRun(const TransactionRun&) = delete;
   TransactionRun& operator=(const TransactionRun&) = delete;
 
-  /// Begins or goes on. Returns nothing if it has paused, because the budget is spent. Then nothing else
-  /// may change the store before the next call.
+  /// Starts or resumes the transaction. Returns nullopt if it paused because the budget is spent;
+  /// nothing else may then change the store before the next call.
   [[nodiscard]] std::optional<Applied> Continue(KeyBudget* budget);
 
  private:

@@ -13,14 +13,14 @@ struct TxnBudget {
   std::int64_t keys = kMaxTxnKeys;
   std::int64_t bytes = kMaxTxnBytes;
 
-  /// Returns false if the entry exceeds the budget. Values count whether or not they are loaded, because
-  /// nodes differ in where they keep them (R11).
+  /// Returns false if the entry exceeds the budget. Values count whether or not they are loaded,
+  /// because nodes differ in where they store them (R11).
   bool Take(const EntryView& entry) {
     bytes -= static_cast<std::int64_t>(entry.key.size() + ValueSize(entry.record));
     return --keys >= 0 && bytes >= 0;
   }
 
-  /// Visits the entries until `visit` returns false. Returns false if the budget was used up before that.
+  /// Visits the entries until `visit` returns false. Returns false if the budget ran out first.
   bool Visit(const Store& store, const api::KeySpan& span,
              const std::function<bool(const EntryView&)>& visit) {
     bool within = true;

@@ -5,14 +5,14 @@
 namespace cairn::kv {
 namespace {
 
-/// ChangedSince passes all of these in one turn.
+/// ChangedSince may iterate over the whole log in one turn.
 constexpr std::size_t kMostUndos = 16'384;
-/// A revision that needs more reads of the table empties the log.
+/// A revision that needs more table reads than this invalidates the log.
 constexpr std::size_t kMostReadsOfARevision = 512;
 constexpr std::size_t kUndosFreedAtATime = 256;
 
-/// A large record counts several times its size, because writes of large values already take a node close
-/// to its bound of memory.
+/// A large record counts several times its size, because writes of large values already take a node
+/// close to its memory limit.
 std::size_t WeightOf(const UndoLog::Undo& undo) {
   constexpr std::size_t kLargeRecord = std::size_t{64} << 10;
   return undo.bytes() * (undo.bytes() > kLargeRecord ? 8 : 1);
@@ -124,7 +124,7 @@ std::string RewoundTable::ScanSome(std::string_view from, std::string_view to, c
     const UndoLog::Undo& undo = *next++->second;
     goes_on = !undo.record || visit(undo.key, *undo.record);
   };
-  // Visits the keys that have been deleted since. An empty `end` means: to the end.
+  // Visits the keys before `end` that have since been deleted. An empty `end` means no bound.
   const auto visit_before = [&](std::string_view end) {
     while (goes_on && next != changed_.end() && (end.empty() || next->first < end)) {
       visit_next();
@@ -139,7 +139,7 @@ std::string RewoundTable::ScanSome(std::string_view from, std::string_view to, c
     }
     return goes_on;
   };
-  // The tallies are those of the present, so they are not offered.
+  // Tallies describe the current state, so they are not offered.
   std::string rest = present_->ScanSome(
       from, to, merge,
       {.most_erased = how.most_erased, .skips_large_values = how.skips_large_values});

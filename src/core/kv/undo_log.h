@@ -1,8 +1,8 @@
 #pragma once
-// The records that the latest changes have replaced, in memory. With them a node reads the previous value of
-// an event, or the store as it was a moment ago, without the index of versions (version_index.h).
+// An in-memory log of the records that recent changes replaced. It lets a node read an event's
+// previous value, or the store at a recent revision, without the version index (version_index.h).
 //
-// The log is a cache. It never affects the state or an outcome, and the index gives the same answers.
+// The log is a cache: it never affects the state or an outcome. The index gives the same answers.
 
 #include <cstddef>
 #include <deque>
@@ -23,8 +23,8 @@ class UndoLog {
   struct Undo {
     Revision revision = 0;
     bool is_put = false;
-    std::string key;                    ///< In the table.
-    std::optional<std::string> record;  ///< What the key had before the change (record.h).
+    std::string key;                    ///< The row key, with kEntryPrefix.
+    std::optional<std::string> record;  ///< The record before the change; nullopt for a new key.
 
     /// Requires: is_put.
     [[nodiscard]] Age AgeAfterPut() const;
@@ -32,29 +32,29 @@ class UndoLog {
       return sizeof(Undo) + key.size() + (record ? record->size() : 0);
     }
   };
-  /// For each key that has changed since some revision, its first change after that revision.
+  /// Maps each key that changed after some revision to its first change after that revision.
   using Changed = std::map<std::string_view, std::shared_ptr<const Undo>>;
 
-  /// Sets the most bytes that the log holds. With 0, which is the default, it is off and costs nothing.
-  /// One call frees only a few hundred entries, so repeat it after lowering the limit.
+  /// Sets the capacity in bytes. With 0, the default, the log is off and costs nothing. One call
+  /// frees only a few hundred entries, so repeat the call after lowering the limit.
   void SetLimit(std::size_t bytes);
-  /// The changes that follow make this revision.
+  /// Sets the revision of the changes that follow.
   void BeginRevision(Revision revision);
-  /// Call it before the key is put or erased.
+  /// Logs the key's current record. Call it before the key is put or erased.
   void Note(const Table& table, std::string_view key, bool is_put);
-  /// Like Note for a key that will be erased, during the scan that has found its record.
+  /// Works like Record for a key that will be erased. Call it during the scan that found `record`.
   void NoteScanned(const Table& table, std::string_view key, std::string_view record);
 
-  /// Returns the put or the delete of the key at that revision. Null if the log lacks it or has two,
-  /// and if the revision is large.
+  /// Returns the put or the delete of the key at `revision`. Returns null if the log has none or
+  /// several, or if the revision has too many changes to search.
   [[nodiscard]] const Undo* Find(Revision revision, std::string_view key, bool is_put) const;
-  /// Returns what has changed after the revision, of one key or else of all. Nothing if the log does not
-  /// reach back that far.
+  /// Returns the changes after `revision`, of `key` if given and otherwise of all keys. Returns
+  /// nullopt if the log does not reach back that far.
   [[nodiscard]] std::optional<Changed> ChangedSince(Revision revision,
                                                     std::optional<std::string_view> key = {}) const;
 
  private:
-  /// Returns whether the next change is logged. If not, the log begins after its revision.
+  /// Returns whether to log the next change. If not, the log restarts after the current revision.
   [[nodiscard]] bool Admit(bool needs_read);
   void Add(Undo undo);
   void DropOldest();
@@ -62,15 +62,15 @@ class UndoLog {
   std::size_t limit_ = 0;
   std::size_t bytes_ = 0;
   std::deque<std::shared_ptr<const Undo>> log_;
-  Revision revision_ = 0;  // of the changes that are being made
-  std::size_t reads_ = 0;  // of the table, for that revision
+  Revision revision_ = 0;  // of the changes in progress
+  std::size_t reads_ = 0;  // table reads for revision_
   Revision floor_ = 0;     // the log has all changes after this revision
 };
 
-/// The entries of the store as they were at an earlier revision. Other rows are those of the present.
+/// A view of the store's entries at an earlier revision. All other rows are the current ones.
 class RewoundTable final : public TableView {
  public:
-  /// `present` is not owned. `changed` must describe it.
+  /// `present` is not owned. `changed` must be the result of ChangedSince for the same state.
   RewoundTable(const TableView* present, UndoLog::Changed changed)
       : present_(present), changed_(std::move(changed)) {}
 

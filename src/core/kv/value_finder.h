@@ -1,7 +1,7 @@
 #pragma once
-// Finds the values of a block's puts in its encoded form. Puts, also those of transactions, are applied in
-// the order of their bytes, and each value follows its length. So one pass over the block finds them all,
-// whatever else the requests hold.
+// Finds the values of a block's puts in the encoded block. Puts, including those of transactions,
+// are applied in the order of their bytes, and each value follows its length. So a single pass
+// finds all values, whatever else the requests contain.
 
 #include <algorithm>
 #include <cstddef>
@@ -19,8 +19,8 @@ class ValueFinder {
   /// The bytes must outlive this object.
   explicit ValueFinder(std::string_view encoded = {}) : block_(encoded) {}
 
-  /// The offset of the value in the block, after the one that was found last. If it is not there, no later
-  /// value is found either.
+  /// Returns the offset of `value`, searching from the end of the previous match. After a miss, all
+  /// later searches fail too.
   [[nodiscard]] std::optional<std::size_t> Find(std::string_view value) {
     const std::string begin = Writer()
                                   .U32(static_cast<std::uint32_t>(value.size()))
@@ -41,7 +41,7 @@ class ValueFinder {
   }
 
  private:
-  /// A search looks for so many bytes of a value, and then compares the rest.
+  /// A search matches this many leading bytes of a value, and then compares the rest.
   static constexpr std::size_t kSearchedBytes = 32;
 
   std::string_view block_;

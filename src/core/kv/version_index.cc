@@ -12,24 +12,23 @@ namespace {
 
 constexpr std::uint8_t kFormat = 3;
 constexpr std::uint8_t kFormatWithoutPlaces = 2;
-/// A value gets a place if it has so many bytes, and its block so many others.
+/// A value's location is stored only if the value and the rest of its block reach these sizes.
 constexpr std::size_t kShortestPlaced = 128;
 constexpr std::size_t kLeastBesidePlaced = 4096;
 constexpr std::string_view kPositionKey = "a";
 constexpr std::string_view kStageKey = "F";
-/// All rows of blocks and keys lie between these two.
+/// The key range of all "b", "n" and "v" rows.
 constexpr std::string_view kFirstRow = "b";
 constexpr std::string_view kEndOfRows = "w";
-/// A step of seeding ends early when it has read so many bytes of the base.
 constexpr std::size_t kSeededBytes = std::size_t{512} << 10;
 constexpr std::size_t kRevisionBytes = 8;
-/// A scan steps over so many versions of one key; then a new scan is cheaper. That counts as many again.
+/// After this many versions of one key, a new scan is cheaper. It is charged as many again.
 constexpr std::size_t kFewVersions = 32;
 
 std::string NewestKey(std::string_view key) { return "n" + std::string(key); }
 std::string BlockKey(Slot slot) { return "b" + OrderedU64(slot); }
 
-/// The beginning of the keys of all versions of `key`.
+/// Returns the common prefix of the "v" rows of `key`.
 std::string VersionsOf(std::string_view key) {
   std::string prefix = "v";
   for (const char byte : key) {
@@ -41,7 +40,7 @@ std::string VersionsOf(std::string_view key) {
   return prefix.append("\0\1", 2);
 }
 
-/// The inverse of VersionsOf.
+/// Returns the key that VersionPrefix encoded.
 std::string KeyOf(std::string_view versions) {
   std::string key(versions.substr(1, versions.size() - 3));
   for (std::size_t zero = 0; (zero = key.find('\0', zero)) != std::string::npos;) {
@@ -50,7 +49,7 @@ std::string KeyOf(std::string_view versions) {
   return key;
 }
 
-/// What follows all versions of a key.
+/// Returns an upper bound for the rows with this prefix.
 std::string After(const std::string& versions) {
   return versions + std::string(kRevisionBytes + 1, '\xff');
 }
@@ -159,7 +158,7 @@ bool VersionIndex::Note(std::string_view key) {
 Version VersionIndex::AddChange(const Change& change, Slot slot, std::size_t place,
                                 const std::optional<ValuePlace>& value) {
   const std::string newest_key = NewestKey(change.key);
-  // In a table that has outgrown its memory, this search costs more than all the rest.
+  // Once the table no longer fits in memory, this lookup dominates the cost.
   const std::optional<std::string> newest =
       !change.is_delete && Note(change.key) ? table_->Get(newest_key) : std::nullopt;
   Version version{.revision = change.revision,
@@ -290,13 +289,13 @@ Status VersionIndex::AddSomeOf(const Base& base, std::size_t rows) {
   return status;
 }
 
-// The versions of a key come newest first. A delete goes after all versions before it, or a read between
-// two steps would find one of these.
+// A key's versions come newest first. A delete marker is erased only after all older versions;
+// otherwise a read between two steps would find one of them.
 void VersionIndex::Judge(std::string_view row, std::string_view value,
                          std::vector<std::string>* gone) {
   if (row.front() == 'n') {
     if (Reader(value.substr(sizeof(Revision))).U64() == 0) {
-      gone->emplace_back(row);  // AddChange takes a deleted key for a new one.
+      gone->emplace_back(row);  // AddChange treats a deleted key like a new key.
     }
     return;
   }
@@ -321,7 +320,7 @@ void VersionIndex::Sweep(Slot base, std::size_t rows) {
   if (IsSwept(base)) {
     return;
   }
-  // A pass keeps its base to its end, so it ends however often the base moves.
+  // A sweep keeps its base until it finishes, so it finishes however often the base moves.
   if (stage_ == Stage::kSwept) {
     floor_ = base;
     stage_ = Stage::kSweeping;
@@ -398,7 +397,7 @@ std::string VersionIndex::VisitAt(std::string_view from, std::string_view to, Re
   std::optional<std::string> begin = VersionsOf(from);  // of the next scan
   std::string stopped;
   std::size_t looked = 0;
-  std::string prefix;  // of the key whose versions these are
+  std::string prefix;  // of the current key
   std::size_t passed = 0;
   bool is_newest = true;
   bool is_found = false;

@@ -1,28 +1,28 @@
 #pragma once
-// An index of all versions of all keys: where in the chain each one stands. It answers what a key
-// had at a revision, and what happened to it. The state has only the newest versions, and does not
-// know how a key came to be (record.h).
+// An index from every version of every key to its position in the chain. It serves reads at a past
+// revision and lists a key's versions; the state has only the newest version of each key.
 //
 // The index is derived from the blocks and their effects (changes.h), and lags behind the state. A
-// node works on it when it is idle, or when a client asks for what it has: so it costs a put nothing.
+// node extends it when idle or when a client needs it, so it adds no cost to a put.
 //
-// Of the blocks up to a base (base.h) it needs only the versions that the base has. An index that has not
-// reached the base is seeded from it. One that has passed it is swept. Both go in short steps.
+// Up to a base (base.h), the index needs only the versions that the base contains. An index behind
+// the base is seeded from it, and an index past the base is swept. Both run in short steps.
 //
-// In its own table:
-//   "F"                                once it has met a base: u64 slot of that base | u8 Stage | the key at
-//                                      which clearing or seeding goes on
-//   "a"                                u8 format version=3, u64 slot, hash of the block, u64 revision;
-//                                      unless it is 0: u32 pieces of the next block that were added
-//   "n" key                            of its newest version: u64 created, or at which it was deleted;
-//                                      u64 version, 0: deleted
-//   "v" key' ~revision (8, BE)         a version; key' as FoundationDB's tuples write it: 00 becomes
-//                                      00 FF, and 00 01 ends it
-//   "b" slot (8, BE)                   the versions that the block made: for each of Changes::all()
-//                                      varint revision - created | varint version, 0: deleted
-// A version: varint slot | varint place among the changes of its block | varint revision - created |
-//            varint version, 0: deleted | varint lease | perhaps a ValuePlace, which format 2 never has:
-//            u32 offset | u32 length | u64 checksum | u64 time | 16 bytes author
+// The index has its own table:
+//   "F"                         once there is a base: u64 slot of the base | u8 Stage | the key at
+//                               which clearing or seeding resumes
+//   "a"                         u8 format version=3 | u64 slot | hash of the block | u64 revision |
+//                               unless 0: u32 chunks of the next block that were added
+//   "n" key                     the newest version: u64 revision of the creation or deletion |
+//                               u64 version, 0 if deleted
+//   "v" key' ~revision (8, BE)  a version; key' is escaped as in FoundationDB's tuples: 00 becomes
+//                               00 FF, and 00 01 ends the key
+//   "b" slot (8, BE)            for each of the block's inline changes: varint revision - created |
+//                               varint version, 0 if deleted
+//
+//   version   varint slot | varint change_index | varint revision - created | varint version, 0 if
+//             deleted | varint lease | an optional ValueLocation, never in format 2:
+//             u32 offset | u32 length | u64 checksum | u64 time | 16 bytes author
 
 #include <cstdint>
 #include <functional>
@@ -41,8 +41,8 @@
 
 namespace cairn::kv {
 
-/// Where a value lies in its encoded block, and what else that block says of it. Reading and verifying a
-/// block of many requests takes as long as reading dozens of single values.
+/// The location of a value in its encoded block, with the time and author of the put. It avoids
+/// reading and verifying a whole block, which can take as long as dozens of single-value reads.
 struct ValuePlace {
   std::uint32_t offset = 0;
   std::uint32_t length = 0;
@@ -50,7 +50,8 @@ struct ValuePlace {
   Micros time = 0;
   Author author = {};
 
-  /// If not, the disk is damaged or another program has made the checksum: read the whole block.
+  /// Returns false if the disk is damaged or another binary computed the checksum. The caller must
+  /// then read the whole block.
   [[nodiscard]] bool Fits(std::string_view value) const;
   friend bool operator==(const ValuePlace&, const ValuePlace&) = default;
 };
@@ -58,15 +59,15 @@ struct ValuePlace {
 struct Version {
   Revision revision = 0;
   Slot slot = 0;
-  std::uint32_t place = 0;  ///< Among Changes::all() of the block; beyond these, among its pieces.
+  std::uint32_t place = 0;  ///< In the block's inline changes; higher indexes name its chunks.
   Revision created = 0;
-  std::uint64_t version = 0;  ///< 0: the key was deleted.
+  std::uint64_t version = 0;  ///< 0 if the key was deleted.
   std::uint64_t lease = 0;
-  std::optional<ValuePlace> value =
-      {};  ///< Not for short values, nor if the block has little else.
+  /// Absent for a short value, or if the block contains little else.
+  std::optional<ValuePlace> value = {};
 
   [[nodiscard]] bool deleted() const { return version == 0; }
-  /// Its entry, without value, time and author.
+  /// Returns the entry without value, time and author.
   [[nodiscard]] api::Entry Head(std::string_view key) const {
     return {std::string(key), {}, slot, revision, created, version, lease};
   }
@@ -75,79 +76,78 @@ struct Version {
 
 class VersionIndex {
  public:
-  /// An empty table is the index of genesis. `table` is not owned and must outlive this object.
-  /// Requires: IsKnown(*table).
-  /// If the table is empty, a Bloom filter of `filter_bits` spares the search for keys that are new.
+  /// Opens the index in `table`, which is not owned and must outlive this object. An empty table is
+  /// the index at genesis; only then does a Bloom filter of `filter_bits` save the lookups of new
+  /// keys. Requires: IsSupportedFormat(*table).
   explicit VersionIndex(Table* table, std::size_t filter_bits = 0);
-  /// False if the table has another format.
   [[nodiscard]] static bool IsKnown(const Table& table);
 
-  /// Adds the block at slot() + 1, which the machine has applied.
+  /// Adds the block at slot() + 1, which the machine must have applied.
   void Add(const Block& block, const StateMachine& machine);
-  /// The same, but only up to the end of the next piece of its effects, if there is one. Until slot()
-  /// is the block's, the index must be asked only about revisions up to revision().
+  /// Works like Add, but stops after the block's next effects chunk, if any. Until slot() reaches
+  /// the block, query the index only for revisions up to revision().
   void AddSome(const Block& block, const StateMachine& machine);
 
-  /// One step towards the base: it erases what the index had, then adds the versions of the base. After
-  /// the last step slot() is the base's; until then it is 0, and the index must not be read. An error of
-  /// the base is passed on, and the step can be repeated. Requires: slot() < base.slot; floor() <= base.slot.
+  /// Runs one step of rebuilding the index from the base: first erases the old rows, then adds the
+  /// base's versions. After the last step slot() is base.slot; until then it is 0, and the index
+  /// must not be read. Returns any error of the base, after which the step can be retried.
+  /// Requires: slot() < base.slot and floor() <= base.slot.
   [[nodiscard]] Status Seed(const Base& base, const Hash& block, std::size_t rows = 4 * kSweptRows);
-  /// One step of the sweep. Of each key's versions up to the base it keeps the newest, unless that is a
-  /// delete. Requires: floor() <= base <= slot().
+  /// Runs one step of the sweep, which erases each key's versions up to the base, except the newest
+  /// if that is not a delete. Requires: floor() <= base <= slot().
   void Sweep(Slot base, std::size_t rows = kSweptRows);
   [[nodiscard]] bool IsSwept(Slot base) const { return floor_ >= base && stage_ == Stage::kSwept; }
-  /// The greatest base that it has met. It can't serve a node whose base is lower.
+  /// Returns the base of the latest seeding or sweep. The index can't serve a lower base.
   [[nodiscard]] Slot floor() const { return floor_; }
 
-  /// The last block that was added, and its hash.
+  /// These three describe the last block that was added completely.
   [[nodiscard]] Slot slot() const { return slot_; }
   [[nodiscard]] const Hash& hash() const { return hash_; }
   [[nodiscard]] Revision revision() const { return revision_; }
 
-  /// The age of the key after each change of a block. Requires: the block was added.
+  /// Returns the key's age after each inline change of a block. Requires: the block was added.
   [[nodiscard]] std::vector<Age> AgesIn(Slot slot, const Changes& changes) const;
-  /// The newest version of the key at this revision; nothing if it had none yet.
+  /// Returns the key's newest version up to revision `at`, or nullopt if it had none.
   [[nodiscard]] std::optional<Version> Find(std::string_view key, Revision at) const;
-  /// The versions of the key up to this revision, newest first, until visit returns false.
+  /// Visits the key's versions up to revision `at`, newest first, until `visit` returns false.
   void Visit(std::string_view key, Revision at,
              const std::function<bool(const Version& version)>& visit) const;
-  /// `is_newest`: the key has not changed since.
+  /// `is_newest` is true if the index has no later version of the key.
   using VisitKey =
       std::function<bool(std::string_view key, const Version& version, bool is_newest)>;
-  /// Visits the keys with from <= key < to (an empty `to`: to the end) that existed at this revision, in
-  /// order, until visit returns false. It begins no further key when it has looked at `most` versions, of
-  /// any revision. Returns the key at which it stopped, or nothing at the end.
+  /// Visits the keys in [from, to) that existed at revision `at`, in order, until `visit` returns
+  /// false. An empty `to` means no upper bound. Starts no new key after examining `max_versions`
+  /// versions of any revision. Returns the key at which it stopped, or "" at the end.
   [[nodiscard]] std::string VisitAt(std::string_view from, std::string_view to, Revision at,
                                     std::size_t most, const VisitKey& visit) const;
 
  private:
   enum class Stage : std::uint8_t { kSwept = 0, kSweeping = 1, kClearing = 2, kSeeding = 3 };
-  /// Where a sweep stands.
   struct Pass {
     std::string next = "b";
-    std::string kept = {};  // the row of the last version that was the newest one up to the base
-    bool is_delete = false;
+    std::string kept = {};   // the last row that was its key's newest version up to the base
+    bool is_delete = false;  // whether kept_row is a delete
   };
 
   Status AddSomeOf(const Base& base, std::size_t rows);
-  /// Adds what a row makes needless to `gone`.
+  /// Appends the rows that the sweep can erase, once it has seen `row`, to `obsolete`.
   void Judge(std::string_view row, std::string_view value, std::vector<std::string>* gone);
   void SavePosition();
   void SaveStage();
-  /// False if the index surely does not have the key yet.
+  /// Returns false if the key was definitely not in the index before.
   bool Note(std::string_view key);
   Version AddChange(const Change& change, Slot slot, std::size_t place,
                     const std::optional<ValuePlace>& value = {});
 
   Table* table_;
-  std::vector<bool> filter_;  // of all keys in the index; empty: there is none
+  std::vector<bool> filter_;  // Bloom filter of all indexed keys; empty if disabled
   Slot slot_ = 0;
   Hash hash_;
   Revision revision_ = 1;
-  std::uint32_t pieces_ = 0;  // of the next block that were added
+  std::uint32_t pieces_ = 0;  // of the block at slot_ + 1
   Slot floor_ = 0;
   Stage stage_ = Stage::kSwept;
-  std::string next_;  // of clearing or seeding
+  std::string next_;  // where clearing or seeding resumes
   Pass pass_;
 };
 
