@@ -104,10 +104,9 @@ Result<Proven> Audit::Check(const Proof& proof) {
   proven.continued->base = base.head;
   proven.continued->base_list = base.list.slot;
   proven.continued->last_list = proven.lists.back().slot;
-  Status status = CheckNoRestore(base.list, proven);
-  status = status.ok() ? CheckHistory(base.head, &proven) : status;
-  status = status.ok() ? CheckLists(base.list, proof, &proven) : status;
-  CAIRN_RETURN_IF_ERROR(status);
+  CAIRN_RETURN_IF_ERROR(CheckNoRestore(base.list, proven));
+  CAIRN_RETURN_IF_ERROR(CheckHistory(base.head, &proven));
+  CAIRN_RETURN_IF_ERROR(CheckLists(base.list, proof, &proven));
   const Base own{proven.head.head, proven.lists.back(), *proven.continued};
   Base& stored = bases_.try_emplace(own.head.size, own).first->second;
   if (stored.head == own.head && stored.list.slot < own.list.slot) {

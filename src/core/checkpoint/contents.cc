@@ -274,13 +274,12 @@ Result<IndexPtr> Write(const Source& source, const Sink& sink) {
   }
   const std::optional<std::string> version = RowOfTable(*source.table, kv::kVersionRow);
   FileWriter writer(version ? Reader(*version).U32() : kFirstVersion, source.slot, sink);
-  Status status;
   for (const auto& [slot, block] : blocks.value()) {
-    status = writer.Add({BlockRowKey(slot), block->encoded});
+    CAIRN_RETURN_IF_ERROR(writer.Add({BlockRowKey(slot), block->encoded}));
   }
-  status = status.ok() ? AddTiles(source, blocks.value(), &writer) : status;
-  status = status.ok() ? AddTable(source, &writer) : status;
-  return status.ok() ? writer.Finish() : status;
+  CAIRN_RETURN_IF_ERROR(AddTiles(source, blocks.value(), &writer));
+  CAIRN_RETURN_IF_ERROR(AddTable(source, &writer));
+  return writer.Finish();
 }
 
 Status ScanTable(const FileReader& file, std::string_view from, std::string_view to,
