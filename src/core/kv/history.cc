@@ -274,16 +274,16 @@ Result<api::RangePart> History::ReadChanges(const api::RangeCall& call, const Ke
     part.place = call.place;  // The caller's position may be from a node that is ahead.
     return part;
   }
-  const Result<std::vector<Found>> found = FindChanges(call, filter, &part);
+  const Result<std::vector<FoundChange>> found = FindChanges(call, filter, &part);
   CAIRN_RETURN_IF_ERROR(found.status());
   std::vector<Place> places;
-  for (const Found& one : found.value()) {
+  for (const FoundChange& one : found.value()) {
     if (one.in_piece == nullptr) {
       places.emplace_back(one.slot, one.at);
     }
   }
   CAIRN_RETURN_IF_ERROR(FindAges(places));
-  for (const Found& one : found.value()) {
+  for (const FoundChange& one : found.value()) {
     const Told& told = told_.at(one.slot);
     const Change& change = one.change;
     const Age age = one.in_piece == nullptr ? told.ages[one.at] : Age{change.revision, 0};
@@ -298,13 +298,13 @@ Result<api::RangePart> History::ReadChanges(const api::RangeCall& call, const Ke
   return part;
 }
 
-Status History::AddPrevious(const api::RangeCall& call, const std::vector<Found>& found,
+Status History::AddPrevious(const api::RangeCall& call, const std::vector<FoundChange>& found,
                             api::RangePart* part) {
   read_blocks_ = read_bytes_ = 0;  // A large block must not use up the limit for these reads.
   std::vector<Replaced> replaced(found.size());
   std::vector<const UndoLog::Undo*> undos(found.size());
   std::ranges::transform(found, undos.begin(),
-                         [this](const Found& one) { return UndoOf(one.change); });
+                         [this](const FoundChange& one) { return UndoOf(one.change); });
   const bool is_logged = std::ranges::count(undos, nullptr) == 0;
   const Result<Slot> searched = is_logged ? Slot{0} : SearchReplaced(found, &replaced);
   CAIRN_RETURN_IF_ERROR(searched.status());
@@ -344,7 +344,7 @@ const UndoLog::Undo* History::UndoOf(const Change& change) const {
                                            !change.is_delete);
 }
 
-Result<Slot> History::SearchReplaced(const std::vector<Found>& found,
+Result<Slot> History::SearchReplaced(const std::vector<FoundChange>& found,
                                      std::vector<Replaced>* replaced) {
   std::unordered_map<std::string_view, Replaced*> sought;
   std::size_t n = found.size();     // The search has not yet passed found[0..n).
@@ -401,7 +401,7 @@ Result<Slot> History::SearchReplaced(const std::vector<Found>& found,
   return slot + 1;
 }
 
-Result<Entry> History::PreviousOf(const Found& change, Replaced replaced, Slot searched) {
+Result<Entry> History::PreviousOf(const FoundChange& change, Replaced replaced, Slot searched) {
   if (!replaced.exists) {
     return Entry{};
   }
@@ -441,9 +441,9 @@ Result<Entry> History::PreviousOf(const Found& change, Replaced replaced, Slot s
                        replaced.age.version, all[i].lease});
 }
 
-Result<std::vector<History::Found>> History::FindChanges(const api::RangeCall& call,
-                                                         const KeyFilter& filter,
-                                                         api::RangePart* part) {
+Result<std::vector<FoundChange>> History::FindChanges(const api::RangeCall& call,
+                                                      const KeyFilter& filter,
+                                                      api::RangePart* part) {
   // Half of the byte limit is reserved for counting back.
   const auto has_room = [this] { return 2 * read_bytes_ < limits_.block_bytes; };
   const auto read_piece = [&](Slot slot, std::size_t number) {

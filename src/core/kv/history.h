@@ -82,7 +82,6 @@ class History {
   };
   /// The slot of a change, and its index in Changes::inline_changes().
   using Place = std::pair<Slot, std::size_t>;
-  using Found = FoundChange;
   /// What is known about the version that a change replaced.
   struct Replaced {
     bool exists = true;
@@ -95,20 +94,21 @@ class History {
   [[nodiscard]] Result<api::RangePart> ReadChanges(const api::RangeCall& call,
                                                    const KeyFilter& filter);
   /// Finds the changes of the first part, and stores its end position in `part`.
-  [[nodiscard]] Result<std::vector<Found>> FindChanges(const api::RangeCall& call,
-                                                       const KeyFilter& filter,
-                                                       api::RangePart* part);
+  [[nodiscard]] Result<std::vector<FoundChange>> FindChanges(const api::RangeCall& call,
+                                                             const KeyFilter& filter,
+                                                             api::RangePart* part);
   /// Fills in `part->previous`, and shortens the part if the previous entries exceed the limits.
-  [[nodiscard]] Status AddPrevious(const api::RangeCall& call, const std::vector<Found>& found,
-                                   api::RangePart* part);
+  [[nodiscard]] Status AddPrevious(const api::RangeCall& call,
+                                   const std::vector<FoundChange>& found, api::RangePart* part);
   /// Returns null if the undo log lacks the change.
   [[nodiscard]] const UndoLog::Undo* UndoOf(const Change& change) const;
   /// Searches for the versions that the changes replaced, first in their own blocks and then
   /// backwards to the last indexed block. Returns the earliest slot that it searched.
-  [[nodiscard]] Result<Slot> SearchReplaced(const std::vector<Found>& found,
+  [[nodiscard]] Result<Slot> SearchReplaced(const std::vector<FoundChange>& found,
                                             std::vector<Replaced>* replaced);
   /// Returns kUnavailable if the answer needs the index, and the index ends before `searched`.
-  [[nodiscard]] Result<Entry> PreviousOf(const Found& change, Replaced replaced, Slot searched);
+  [[nodiscard]] Result<Entry> PreviousOf(const FoundChange& change, Replaced replaced,
+                                         Slot searched);
   /// Fills in CachedBlock::ages for these changes, from the undo log, the index or the state.
   [[nodiscard]] Status FindAges(const std::vector<Place>& places);
   /// Counts the ages of `keys` back from the state, down to the block at `first`.
