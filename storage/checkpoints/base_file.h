@@ -1,6 +1,6 @@
 #pragma once
-// The checkpoint file that is a node's base at present. The state, the history tree, the ledger and the
-// reads of the past all look here, so that they move to a new base together. All threads may use it.
+// Holds the checkpoint file that is the node's current base. The state, the history tree, the
+// ledger and historical reads share it, so that they switch to a new base together. Thread-safe.
 
 #include <atomic>
 #include <memory>
@@ -17,24 +17,24 @@ namespace cairn::storage {
 
 class BaseFile {
  public:
-  /// Makes the file the base. It reads the file's revision and blocks, and keeps them in memory. After an
-  /// error of these reads nothing has changed. Requires: the state has applied the file's slot, or is not
-  /// read until it has; no snapshot of the state is older.
+  /// Makes `file` the base, and caches its revision and blocks. Changes nothing if a read fails.
+  /// Requires: the state has applied the file's slot, or is not read until it has; no snapshot of
+  /// the state is older than that slot.
   Status Set(std::shared_ptr<CheckpointFile> file);
 
-  /// 0: there is no base.
+  /// Returns 0 if there is no base.
   [[nodiscard]] Slot slot() const { return slot_.load(std::memory_order_acquire); }
-  /// Null if there is no base.
+  /// Returns null if there is no base.
   [[nodiscard]] std::shared_ptr<CheckpointFile> get() const;
   [[nodiscard]] kv::Base past() const;
-  /// The blocks that the file keeps, ascending.
+  /// Returns the blocks that the file keeps, in slot order.
   [[nodiscard]] std::vector<BlockPtr> blocks() const;
-  /// One of them. NotFound if the file keeps none for the slot.
+  /// Returns kNotFound if the file keeps no block for the slot.
   [[nodiscard]] Result<BlockPtr> Read(Slot slot) const;
 
  private:
   std::atomic<Slot> slot_ = 0;
-  mutable std::mutex mutex_;  // for what follows
+  mutable std::mutex mutex_;  // Guards the members below.
   std::shared_ptr<CheckpointFile> file_;
   kv::Base past_;
   std::vector<BlockPtr> blocks_;

@@ -58,7 +58,7 @@ struct CheckpointFile::Shared {
         [this](std::uint64_t offset, std::size_t length) { return Read(offset, length); });
   }
 
-  /// Another file may have taken the name, and a repair must not write into that one.
+  /// Opens the path for writing. Fails if another file has replaced this one under that name.
   [[nodiscard]] Result<FileDescriptor> OpenForRepair() const {
     FileDescriptor repaired(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
     struct stat mine{};
@@ -73,7 +73,7 @@ struct CheckpointFile::Shared {
     return repaired;
   }
 
-  /// Adds the path to the message of damage; the other errors have it.
+  /// Adds the path to a kIntegrity message. Other errors already contain it.
   [[nodiscard]] Status Named(const Status& status) const {
     return status.code() == Code::kIntegrity ? Status::Integrity(path + ": " + status.message())
                                              : status;
@@ -90,7 +90,7 @@ struct CheckpointFile::Shared {
 
   std::string path;
   FileDescriptor file;
-  std::mutex mutex;  // for what follows
+  std::mutex mutex;  // Guards `damaged`.
   std::set<std::size_t> damaged;
 };
 
@@ -147,7 +147,7 @@ std::vector<std::size_t> CheckpointFile::damaged() const {
 }
 
 Status CheckpointFile::Verify(const CheckpointProgress& goes_on) const {
-  // The page cache would hide what the disk has.
+  // Drop the cached pages, which would hide damage on the disk.
   (void)::posix_fadvise(shared_->file.get(), 0, 0, POSIX_FADV_DONTNEED);
   Status first;
   for (std::size_t part = 0; part < index()->parts(); ++part) {

@@ -1,6 +1,6 @@
 #pragma once
-// A whole checkpoint file (core/checkpoint/index.h) in checkpoints/, open for reading and for repairs. All
-// threads may use it at once. It stays readable when its name is deleted.
+// A complete checkpoint file (core/checkpoint/index.h) in checkpoints/, open for reads and repairs.
+// It stays readable after it is unlinked. Thread-safe.
 
 #include <cstddef>
 #include <functional>
@@ -15,43 +15,42 @@
 
 namespace cairn::storage {
 
-/// Long work calls it now and then with the bytes since the last call. It may wait. If it returns false,
-/// the work ends with Unavailable.
+/// A callback that long operations call periodically with the bytes processed since the last call.
+/// It may block. If it returns false, the operation ends with kUnavailable.
 using CheckpointProgress = std::function<bool(std::size_t bytes)>;
 
 class CheckpointFile {
  public:
-  /// Opens `directory`/checkpoints/`slot` and reads its index, but no part. It writes nothing. NotFound if
-  /// there is no such file. Integrity if the index is damaged or has another digest; a zero digest fits
-  /// any file. Other if the system refuses (files/files.h).
+  /// Opens `directory`/checkpoints/`slot` and reads only its index. Returns kNotFound if the file
+  /// is missing, kIntegrity if the index is damaged or its digest differs, and kOther after a
+  /// system error (files/files.h). A zero `digest` matches any file.
   static Result<std::shared_ptr<CheckpointFile>> Open(const std::string& directory, Slot slot,
                                                       const Hash& digest);
-  /// For a file that Open finds missing or damaged: writes the index that a peer sent, durably, and keeps
-  /// what lies where the parts belong. Verify then tells which parts must be fetched.
+  /// Durably writes a peer's index into a file that Open found missing or damaged, and keeps the
+  /// existing parts. Call Verify afterwards to find the parts that must be fetched.
   static Result<std::shared_ptr<CheckpointFile>> Mend(const std::string& directory,
                                                       const checkpoint::IndexPtr& index);
 
-  /// Its copies keep the file open. core/checkpoint/contents.h has the functions that read through it.
+  /// Returns a reader for core/checkpoint/contents.h. Copies of the reader keep the file open.
   [[nodiscard]] const checkpoint::FileReader& reader() const { return reader_; }
   [[nodiscard]] const checkpoint::IndexPtr& index() const { return reader_.index(); }
   [[nodiscard]] const std::string& path() const;
 
-  /// The parts that any read has found damaged and that were not replaced since, ascending.
+  /// Returns the parts that a read has found damaged and that are not yet replaced, ascending.
   [[nodiscard]] std::vector<std::size_t> damaged() const;
-  /// Reads the whole file from the disk. Integrity if anything is wrong: damaged() then has all such parts.
-  /// If it has none, the damage lies around the parts, and RewriteIndex repairs it.
+  /// Reads the whole file from disk, and returns kIntegrity if it is damaged. If damaged_parts() is
+  /// empty then, the damage is outside the parts, and RewriteIndex repairs it.
   [[nodiscard]] Status Verify(const CheckpointProgress& goes_on = {}) const;
 
-  /// Writes a part in its place, durably. Integrity, and nothing is written, unless the bytes are that part.
+  /// Durably overwrites a part. Returns kIntegrity and writes nothing if `bytes` is not that part.
   Status ReplacePart(std::size_t part, std::string_view bytes);
-  /// Writes all but the parts anew from memory, durably.
+  /// Durably rewrites everything except the parts, from the index in memory.
   Status RewriteIndex();
 
  private:
   friend class NewCheckpoint;
   struct Shared;
   CheckpointFile(const std::shared_ptr<Shared>& shared, checkpoint::IndexPtr index);
-  /// Opens a file whose index is known.
   static Result<std::shared_ptr<CheckpointFile>> Attach(const std::string& path,
                                                         const checkpoint::IndexPtr& index);
 

@@ -10,7 +10,7 @@
 namespace cairn::storage {
 namespace {
 
-/// The slots of the files with this ending, ascending.
+/// Returns the slots in ascending order.
 Result<std::vector<Slot>> CheckpointsEndingWith(const std::string& directory,
                                                 std::string_view ending) {
   const Result<std::vector<std::string>> names = ListFiles(CheckpointFolder(directory), ending);

@@ -1,11 +1,10 @@
 #pragma once
-// The folder checkpoints/ of a data directory. It does not exist before the first checkpoint.
+// Lists and deletes the files in the checkpoints/ folder, which the first checkpoint creates.
+// Deleting a large file is slow, so don't do it on the event loop. Other file names are ignored.
 //
-//   <slot>         a whole file (checkpoint_file.h); the slot is decimal
-//   <slot>.new     unfinished: the node is writing it (new_checkpoint.h)
+//   <slot>         a complete file (checkpoint_file.h); the slot is decimal
+//   <slot>.new     unfinished: the node is writing it (checkpoint_builder.h)
 //   <slot>.parts   unfinished: the node is fetching it
-//
-// Files with other names are left alone. Deleting a large file takes long, so it is no work for the loop.
 
 #include <string>
 #include <string_view>
@@ -19,15 +18,15 @@ namespace cairn::storage {
 inline constexpr std::string_view kWrittenCheckpointEnding = ".new";
 inline constexpr std::string_view kFetchedCheckpointEnding = ".parts";
 
-/// `directory` is the data directory, here and in the whole folder.
+/// `directory` is the data directory, as everywhere in storage/checkpoints.
 [[nodiscard]] std::string CheckpointFolder(const std::string& directory);
 [[nodiscard]] std::string CheckpointPath(const std::string& directory, Slot slot);
-/// The slots of the whole files, ascending.
+/// Returns the slots of the complete files, ascending.
 [[nodiscard]] Result<std::vector<Slot>> ListCheckpoints(const std::string& directory);
 
-/// Deletes the whole files below the slot, durably.
+/// Durably deletes the complete files below the slot.
 Status DeleteCheckpointsBelow(const std::string& directory, Slot slot);
-/// Deletes what a crash left unfinished. Requires: no NewCheckpoint is at work.
+/// Deletes the unfinished files that a crash has left. Requires: no CheckpointBuilder is active.
 Status DeleteUnfinishedCheckpoints(const std::string& directory);
 
 }  // namespace cairn::storage

@@ -55,7 +55,7 @@ Result<std::vector<replica::HeldFile>> CheckpointStore::Load(
 void CheckpointStore::Add(File file, Micros taken_at) {
   Held& held = files_[file->index()->slot()];
   if (held.file != nullptr) {
-    discarded_.push_back(std::move(held.file));  // The new file has taken its name.
+    discarded_.push_back(std::move(held.file));  // The new file has replaced it on disk.
   }
   held = {std::move(file), taken_at};
 }
@@ -84,10 +84,10 @@ Result<BlockPtr> CheckpointStore::Store(const replica::FileStep& step,
                                         const CheckpointProgress& goes_on) {
   using Kind = replica::FileStep::Kind;
   CAIRN_CHECK(step.kind != Kind::kMend, "a part is repaired in the open file");
-  // The file goes back into unfinished_ only if this step succeeds and further ones follow.
+  // The file returns to unfinished_file_ only if this step succeeds and more steps follow.
   std::unique_ptr<NewCheckpoint> file = std::move(unfinished_);
   if (step.kind == Kind::kBegin) {
-    file.reset();  // It may have the same name.
+    file.reset();  // The new file may have the same name.
     auto begun = NewCheckpoint::Begin(directory_, step.index);
     CAIRN_RETURN_IF_ERROR(begun.status());
     unfinished_ = std::move(begun).value();
@@ -157,7 +157,7 @@ Status CheckpointStore::Discard(Slot slot) {
     return Status::Ok();
   }
   const std::string& path = discarded_.emplace_back(std::move(held.mapped().file))->path();
-  // No sync: if a power loss brings the name back, the node discards the file again.
+  // No sync is needed: if a power loss brings the file back, the node discards it again.
   return ::unlink(path.c_str()) == 0 || errno == ENOENT ? Status::Ok()
                                                         : SystemError("delete", path, errno);
 }

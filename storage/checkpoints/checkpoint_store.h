@@ -1,10 +1,10 @@
 #pragma once
-// Owns the checkpoint files above a node's base: the pending one, an agreed one that is not the base yet, and
-// the one that peers are sending. It lists them at a start, stores fetched parts, repairs parts of the base's
-// file, and deletes files. One thread makes all calls. Two workers do the slow work, and start on first use.
+// Owns the checkpoint files above a node's base: the pending file, an agreed file that is not yet
+// the base, and the file being fetched from peers. It also repairs parts of the base's file. One
+// thread must make all calls. Two workers, which start on first use, do the slow work.
 //
-// A discarded file loses its name at once but is closed by a worker, because the last close of a large file
-// frees its blocks, which takes long.
+// A discarded file is unlinked at once but closed by a worker, because the last close of a large
+// file frees its disk blocks, which is slow.
 
 #include <atomic>
 #include <cstddef>
@@ -24,61 +24,62 @@
 
 namespace cairn::storage {
 
-/// The answer to a peer. It has no bytes if `file` is null or another one, or if the part is damaged.
+/// Returns the reply to a peer's request for a part. The reply has no bytes if `file` is null or is
+/// not the requested checkpoint, or if the part is damaged.
 [[nodiscard]] replica::Part PartFor(const replica::FetchPart& ask, const CheckpointFile* file);
 
 class CheckpointStore {
  public:
   using File = std::shared_ptr<CheckpointFile>;
 
-  /// A fetched file is durable or has failed, or a part of the base's file was replaced or could not be.
+  /// The result of fetching a file, or of repairing one part of the base's file.
   struct Outcome {
     bool is_repair = false;
     Slot slot = 0;
     Status status = {};
-    BlockPtr block = nullptr;  ///< Of a durable file: the one at its slot.
-    File file = nullptr;       ///< That file.
+    BlockPtr block = nullptr;  ///< After a successful fetch: the block at the file's slot.
+    File file = nullptr;       ///< After a successful fetch: the durable file.
   };
 
-  /// `directory` is the data directory. It does not touch the disk.
+  /// `directory` is the data directory. The constructor does no I/O.
   explicit CheckpointStore(std::string directory,
                            std::shared_ptr<const BaseFile> base = std::make_shared<BaseFile>())
       : directory_(std::move(directory)), base_(std::move(base)) {}
-  /// Drops the queued steps, and an unfinished file.
+  /// Cancels the queued steps and deletes an unfinished file.
   ~CheckpointStore() { ++fetch_; }
 
-  /// Opens the files above the base, and returns them and the base's file in ascending order. It deletes a
-  /// damaged file and reports that to `warn`: the node fetches the file again if it needs it.
+  /// Opens the files above the base, and returns them and the base's file in slot order. Deletes a
+  /// damaged file and reports it to `warn`: the node fetches it again if it is needed.
   Result<std::vector<replica::HeldFile>> Load(const std::function<void(const std::string&)>& warn);
-  /// `taken_at`: the monotonic time at which this process wrote it from its own state; 0: it did not.
+  /// `taken_at` is the monotonic time at which this process wrote the file from its state, or 0.
   void Add(File file, Micros taken_at = 0);
-  /// The file of that slot, which may be the base's. Null if there is none.
+  /// Returns the file for the slot, which may be the base's, or null if there is none.
   [[nodiscard]] File Find(Slot slot) const;
   /// Returns the time that was passed to Add, or 0 if there is no such file.
   [[nodiscard]] Micros TakenAt(Slot slot) const;
   /// Returns the total size of the files above the base.
   [[nodiscard]] std::uint64_t bytes() const;
 
-  /// Carries out any step but kMend on the calling thread, which may take long. After kFinish it returns the
-  /// block at the file's slot, otherwise null. An error drops the file, whose further steps then do nothing.
-  /// Use either this call or Post on one store, not both.
+  /// Runs any step but kMend on the calling thread, and may block for long. Returns the block at
+  /// the file's slot after kFinish, otherwise null. An error drops the file, and its remaining
+  /// steps do nothing. Don't use both Execute and Post on one store.
   Result<BlockPtr> Store(const replica::FileStep& step, const CheckpointProgress& goes_on = {});
-  /// Queues a step for a worker. A kBegin or kDrop cancels the previous file, which then has no outcome.
+  /// Queues a step for a worker. kBegin and kDrop cancel the previous fetch without an outcome.
   void Post(replica::FileStep step);
   /// Returns the new outcomes of Post, and adds the finished files to the store.
   [[nodiscard]] std::vector<Outcome> TakeOutcomes();
-  /// Bytes of the parts that are not stored yet.
+  /// Returns the bytes of the queued parts.
   [[nodiscard]] std::size_t backlog() const { return backlog_; }
   [[nodiscard]] bool is_repairing() const { return repairs_ > 0; }
 
-  /// Deletes the file of a slot above the base, if there is one. The store drops it even after an error.
+  /// Deletes a file above the base, if it exists. The store drops the file even after an error.
   [[nodiscard]] Status Discard(Slot slot);
-  /// Discards all files below the new base. `before` is the previous base's file, or null.
+  /// Releases the files up to the new base, and `previous`, the old base's file (may be null).
   void OnBaseMoved(File before);
-  /// Has a worker close the discarded files and delete those below the ledger's base. Returns the error of
-  /// an earlier deletion, once. Call it once a tick, while the caller holds no discarded file.
+  /// Has a worker close the discarded files and delete the files below `ledger_base`. Returns the
+  /// error of an earlier deletion, once. Call it every tick, while holding no discarded file.
   [[nodiscard]] Status PollDeletion(Slot ledger_base);
-  /// Whether the space of a discarded file is not free yet.
+  /// Returns true while a discarded file still takes disk space.
   [[nodiscard]] bool is_deleting() const { return !discarded_.empty() || is_closing_; }
 
  private:
@@ -92,18 +93,18 @@ class CheckpointStore {
   const std::shared_ptr<const BaseFile> base_;
   std::map<Slot, Held> files_;
 
-  // Only the thread that calls Store uses these two.
+  // Only the thread that calls Execute uses these two files.
   std::unique_ptr<NewCheckpoint> unfinished_;
   File finished_;
-  std::mutex mutex_;                      // Guards outcomes_, and changes of the three counters.
-  std::atomic<std::uint64_t> fetch_ = 0;  // Numbers the fetched files; older steps are skipped.
+  std::mutex mutex_;                      // Guards outcomes_, and writes to the three counters.
+  std::atomic<std::uint64_t> fetch_ = 0;  // Steps of earlier fetches are skipped.
   std::atomic<std::size_t> backlog_ = 0;
   std::atomic<std::size_t> repairs_ = 0;
   std::vector<Outcome> outcomes_;
 
   std::vector<File> discarded_;
   bool is_closing_ = false;
-  Status deleted_;  // Belongs to closer_ while that is busy.
+  Status deleted_;  // Owned by closer_ while that is busy.
 
   // Declared last: they use the other members.
   system::Worker closer_;

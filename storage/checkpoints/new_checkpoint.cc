@@ -17,10 +17,11 @@
 namespace cairn::storage {
 namespace {
 
-/// The kernel is told to write so many bytes at a time, once it has written the previous ones. Otherwise they
-/// would pile up, and a sync of the ledger would wait behind all of them.
+/// Writeback starts after this many bytes, once the previous chunk is written. Otherwise dirty
+/// pages would pile up, and a sync of the ledger would wait behind them.
 constexpr std::uint64_t kCheckpointWritebackBytes = std::uint64_t{1} << 20;
-/// A node below the floor takes no blocks, and so none that prunes. The margin is for the blocks until then.
+/// A node below the disk floor accepts no blocks, not even the one that prunes. The margin holds
+/// the blocks that arrive until then.
 constexpr std::uint64_t kFreeBesideACheckpoint = kDiskFloorBytes + (std::uint64_t{8} << 20);
 
 Status CheckRoomForCheckpoint(const FileDescriptor& file, const std::string& path) {
@@ -40,7 +41,7 @@ NewCheckpoint::NewCheckpoint(std::string directory, std::string path, FileDescri
     : directory_(std::move(directory)), path_(std::move(path)), file_(std::move(file)) {}
 
 NewCheckpoint::~NewCheckpoint() {
-  // Another object may have begun anew under this name. If the file stays, the next start deletes it.
+  // Another builder may have reused the name. If the file stays, the next start deletes it.
   struct stat info{};
   if (file_.valid() && ::fstat(file_.get(), &info) == 0 && info.st_nlink > 0) {
     (void)::unlink(path_.c_str());
@@ -109,7 +110,7 @@ Status NewCheckpoint::Store(std::string_view bytes, std::uint64_t offset) {
   unsent_ += bytes.size();
   Status written = WriteAt(file_, path_, bytes, offset);
   if (unsent_ >= kCheckpointWritebackBytes) {
-    // A call that waits takes the errors of earlier writes, and the final sync no longer reports them.
+    // A waiting call consumes the errors of earlier writes, so the final sync won't report them.
     constexpr unsigned kFlags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE;
     if (written.ok() && ::sync_file_range(file_.get(), 0, 0, kFlags) != 0 && errno != ENOSYS) {
       written = SystemError("write", path_, errno);
@@ -154,7 +155,7 @@ Result<std::shared_ptr<CheckpointFile>> NewCheckpoint::Publish(const CheckpointP
   status = status.ok() ? MoveDurably(path_, path) : status;
   CAIRN_RETURN_IF_ERROR(status);
   file_ = FileDescriptor();
-  // A crash may have come between the making of the folder and the sync of its name.
+  // An earlier run may have crashed between creating the folder and syncing its name.
   status = SyncDirectory(directory_);
   return status.ok() ? CheckpointFile::Attach(path, index_) : status;
 }

@@ -1,7 +1,7 @@
 #pragma once
-// The two ways in which a checkpoint file comes into checkpoints/: a node writes it from its own state,
-// or puts it together from the parts that peers send. Either way it gets its name only after it was
-// synced and read back. So a crash leaves the whole file or an unfinished one (checkpoint_folder.h).
+// Creates a checkpoint file, either from the node's own state or from parts that peers send. The
+// file gets its final name only after it was synced and read back, so a crash leaves either the
+// complete file or an unfinished one (checkpoint_folder.h).
 
 #include <cstddef>
 #include <cstdint>
@@ -18,34 +18,34 @@
 
 namespace cairn::storage {
 
-/// One thread at a time may use an object. Errors of the system are Other (files/files.h), and so is the
-/// refusal to write a file that would take the disk down to its floor (base/common/limits.h).
+/// Not thread-safe. Returns kOther after a system error (files/files.h), or if the file would bring
+/// the free disk space down to near kDiskFloorBytes (base/common/limits.h).
 class NewCheckpoint {
  public:
-  /// Writes `directory`/checkpoints/`slot`.new, syncs it, reads it back and renames it. It takes long, so it
-  /// belongs on a thread of its own. `goes_on` counts each byte twice. A file with that name is replaced
-  /// only if it has the same digest or no readable index; otherwise the result is Integrity. A failure
-  /// leaves no unfinished file.
+  /// Writes `directory`/checkpoints/`slot`.new, syncs it, reads it back and renames it. This is
+  /// slow, so run it on its own thread. `on_progress` counts each byte twice. Returns kIntegrity if
+  /// the slot already has a file with a readable index and a different digest; otherwise replaces
+  /// that file. A failure leaves no unfinished file.
   static Result<std::shared_ptr<CheckpointFile>> Write(const std::string& directory,
                                                        const checkpoint::Source& source,
                                                        const CheckpointProgress& goes_on = {});
 
-  /// Begins an empty `directory`/checkpoints/`slot`.parts. It syncs only a folder that it makes.
+  /// Creates an empty `directory`/checkpoints/`slot`.parts. Syncs only if it creates the folder.
   static Result<std::unique_ptr<NewCheckpoint>> Begin(const std::string& directory,
                                                       checkpoint::IndexPtr index);
-  /// Deletes the file unless it was finished. That may take long if the file is large.
+  /// Deletes the file unless it was finished, which is slow for a large file.
   ~NewCheckpoint();
   NewCheckpoint(const NewCheckpoint&) = delete;
   NewCheckpoint& operator=(const NewCheckpoint&) = delete;
 
   [[nodiscard]] const checkpoint::IndexPtr& index() const { return index_; }
-  /// Writes a part, in any order, also a second time. It neither syncs nor hashes: the caller has checked
-  /// the part (Index::Check). Integrity if number or length are wrong.
+  /// Writes a part; parts may come in any order and repeatedly. Neither syncs nor hashes, so call
+  /// Index::Check first. Returns kIntegrity if the part's number or length is wrong.
   Status Put(std::size_t part, std::string_view bytes);
-  /// The number of parts that were not put yet.
+  /// Returns the number of parts that are still to be written.
   [[nodiscard]] std::size_t missing() const { return missing_; }
-  /// Writes the index, syncs the file, reads it back and renames it; that replaces any file of this slot.
-  /// It takes long. Integrity if a part is missing or wrong. Requires: no earlier call has succeeded.
+  /// Writes the index, syncs the file, reads it back and renames it over any file of this slot.
+  /// Slow. Returns kIntegrity if a part is missing or wrong. Requires: no earlier call succeeded.
   Result<std::shared_ptr<CheckpointFile>> Finish(const CheckpointProgress& goes_on = {});
 
  private:
@@ -61,7 +61,7 @@ class NewCheckpoint {
   checkpoint::IndexPtr index_;
   std::vector<bool> present_;
   std::size_t missing_ = 0;
-  std::uint64_t unsent_ = 0;  // bytes that the kernel was not yet told to write
+  std::uint64_t unsent_ = 0;  // Bytes whose writeback has not been started.
 };
 
 }  // namespace cairn::storage

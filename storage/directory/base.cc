@@ -14,7 +14,7 @@
 namespace cairn::storage {
 namespace {
 
-/// Of a derived folder that is being loaded or deleted.
+/// Marks a derived folder that is being loaded or deleted.
 constexpr char kLoadingEnding[] = ".new";
 
 Status OpenFileOfBase(const std::string& directory, const Ledger& ledger, BaseFile* base,
@@ -66,7 +66,7 @@ Status DeleteDerived(const std::string& directory, const std::string& name) {
       for (const std::string& file : names.value()) {
         const std::string file_path = std::filesystem::path(unfinished) / file;
         const GradualDeletion gradual(file_path);
-        (void)::unlink(file_path.c_str());  // DeleteTree reports what is left.
+        (void)::unlink(file_path.c_str());  // DeleteTree reports any failure.
       }
     }
     status = status.ok() ? DeleteTree(unfinished) : status;

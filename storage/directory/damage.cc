@@ -24,7 +24,7 @@ std::string WrongStateMarkOf(const std::string& directory) {
   return AbsolutePath(directory) + "/wrong-state";
 }
 
-/// 0 if the text does not begin with a number.
+/// Returns 0 if the text does not begin with a number.
 Slot LeadingSlot(std::string_view text) {
   Slot slot = 0;
   std::from_chars(text.data(), text.data() + text.size(), slot);
@@ -37,7 +37,7 @@ Status QuarantineIfThere(const std::string& directory, const std::string& name) 
                                        : exists.status();
 }
 
-/// The signed heads are not derived, and stay.
+/// Keeps the signed heads, which cannot be rebuilt.
 Status DeleteHistoryTree(const std::string& directory) {
   const std::string folder = directory + "/history/";
   const Result<std::vector<std::string>> names = ListFiles(folder, "");

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t kMaxIdentityBytes = std::size_t{64} << 10;
 
-/// A damaged guard proves nothing. Other is passed to the caller.
+/// A damaged guard proves nothing. A system error (kOther) is returned.
 Result<bool> GuardShows(const std::string& path) {
   const Result<std::optional<GuardRecord>> guard = Guard::Read(path);
   if (!guard.ok()) {
@@ -40,7 +40,7 @@ Result<bool> LedgerShows(const std::string& path) {
   return false;
 }
 
-/// Only decided blocks are applied, and applied data is in tables.
+/// Any table file proves membership, because only decided blocks are applied.
 Result<bool> StateShows(const std::string& path) {
   const Result<std::vector<std::string>> tables = ListFiles(path, ".sst");
   return tables.ok() ? Result<bool>(!tables->empty()) : tables.status();

@@ -1,8 +1,8 @@
 #pragma once
-// A node that was once a member of a formed cluster never takes part in forming one. Otherwise a
-// cluster whose nodes have all lost their chains would begin again, empty, and nobody would notice.
-// The identity records the membership (Identity::formed) as soon as block 1 is known to be decided.
-// In directories of older programs, and where the identity was lost, other files prove it.
+// Detects whether a node was ever a member of a formed cluster. Such a node must not help to form
+// one: otherwise a cluster whose nodes all lost their chains would silently restart empty. The
+// identity records the membership (Identity::formed) once block 1 is known to be decided. In
+// directories of older releases, and where the identity was lost, other files prove it.
 
 #include <string>
 
@@ -11,13 +11,12 @@
 
 namespace cairn::storage {
 
-/// Whether only a ledger of a formed cluster can have such a head: block 1 is decided, or there is
-/// a block above it, which no leader proposes before that.
+/// Returns true if only a formed cluster's ledger can have this head: block 1 is decided, or a
+/// later block exists, which a leader proposes only after block 1 is decided.
 [[nodiscard]] bool ShowsMembership(const replica::LedgerHead& head);
 
-/// The absolute path of the file in the directory (guard, state/ or quarantine/) that proves that
-/// its node was a member of a formed cluster; empty if there is none. Other if a file can't be
-/// read.
+/// Returns the absolute path of the guard, state/ or an entry of quarantine/ that proves the node's
+/// membership, or an empty string if nothing does. Returns kOther if a file can't be read.
 Result<std::string> FindProofOfMembership(const std::string& directory);
 
 }  // namespace cairn::storage

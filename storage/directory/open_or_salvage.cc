@@ -23,8 +23,7 @@ std::string Range(Slot first, Slot last) {
                        : "slots " + std::to_string(first) + " to " + std::to_string(last);
 }
 
-/// If torn writes are the only damage to a file, cuts them off and keeps them in quarantine/. False
-/// if there are none.
+/// Moves torn writes to quarantine/, where they are a file's only damage. Returns false if none.
 Result<bool> CutTornWrites(const std::string& directory, const Say& say) {
   const Result<std::vector<TornTail>> tails = FindTornTails(directory + "/ledger");
   CAIRN_RETURN_IF_ERROR(tails.status());
@@ -94,7 +93,8 @@ class Opening {
     if (opened.ok() || opened.status().code() != Code::kIntegrity) {
       return opened;
     }
-    // If the ledger is not sound without the end of its log, that may be a write that has rotted.
+    // Truncate the log only if the ledger is valid without its tail. Otherwise the tail may be a
+    // completed write that was corrupted later.
     Ledger::Options look = options_;
     look.read_only = true;
     Status without = Ledger::Open(directory_->path(), genesis_, look).status();

@@ -28,7 +28,7 @@ std::string Encode(const chain::SignerSeed& seed, Incarnation incarnation) {
 
 struct KeyFile {
   bool damaged = false;
-  std::optional<chain::SignerSeed> seed = {};  // nothing: also if it is missing, or of another life
+  std::optional<chain::SignerSeed> seed = {};  // Unset if missing or of another incarnation.
 };
 
 Result<KeyFile> ReadKeyFile(const DataDirectory& directory, const char* name) {

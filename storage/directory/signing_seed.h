@@ -1,13 +1,12 @@
 #pragma once
-// The secret key with which one incarnation of a data directory signs what it has decided: the file
-// `key` beside the identity, mode 0600.
+// Stores the secret key with which one incarnation of a data directory signs what it has decided.
+// The file is `key`, next to the identity, with mode 0600:
 //
-//   u8 version=1 | u64 incarnation | 32 seed (Ed25519, RFC 8032) | 8 checksum (as in ledger/schema.h)
+//   u8 version=1 | u64 incarnation | 32 seed (Ed25519, RFC 8032) | 8 checksum (ledger/schema.h)
 //
-// No other node has it, so it is stored twice: `key.copy` has the same bytes, and either file repairs
-// the other. It names its incarnation, so the key of an earlier life is never used again. If neither
-// file has the key, a new one is made: whoever signs with a new key can't contradict what the old one
-// has signed.
+// No other node has the key, so `key.copy` holds the same bytes, and either file repairs the other.
+// The files name their incarnation, so an earlier incarnation's key is never reused. If both lack
+// the key, a new one is generated: its signatures can't contradict those of the old key.
 
 #include <functional>
 #include <string>
@@ -18,15 +17,15 @@
 
 namespace cairn::storage {
 
-/// The seed of the directory's present incarnation. Makes it, durably, if there is none. A damaged file
-/// is moved to quarantine/, and `say` gets a sentence about it. Other if a file can't be read or written.
+/// Returns the seed of the current incarnation, and durably creates it if there is none. Moves a
+/// damaged file to quarantine/ and reports that to `log`. Returns kOther after an I/O error.
 Result<chain::SignerSeed> SigningSeedOf(const DataDirectory& directory,
                                         const std::function<void(const std::string&)>& say = {});
 
-/// Deletes both files durably. A later start makes a new key, which no list of signers names.
+/// Durably deletes both files. A later start generates a new key, which is in no list of signers.
 [[nodiscard]] Status DeleteSigningSeed(const DataDirectory& directory);
 
-/// Integrity if one of the two files is damaged. Changes nothing.
+/// Returns kIntegrity if either file is damaged. Changes nothing.
 [[nodiscard]] Status CheckSigningSeed(const DataDirectory& directory);
 
 }  // namespace cairn::storage

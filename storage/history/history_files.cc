@@ -19,7 +19,7 @@ namespace {
 constexpr std::size_t kHashBytes = sizeof(Hash);
 static_assert(kHashBytes == 32, "a hash in memory is its bytes");
 
-/// Fewer hashes come back if the file ends before, or can't be read.
+/// Returns fewer hashes at the end of the file or after a read error.
 std::vector<Hash> ReadHashes(const FileDescriptor& file, std::uint64_t first, std::size_t count) {
   std::vector<Hash> hashes(count);
   auto* const to = reinterpret_cast<char*>(hashes.data());
@@ -56,7 +56,7 @@ Result<HistoryFiles> HistoryFiles::Open(const std::string& directory, Slot most)
     if (::ftruncate(level.file.get(), static_cast<off_t>(level.saved * kHashBytes)) != 0) {
       return SystemError("shorten", level.path, errno);
     }
-    while (i > 0 && level.count() < most) {  // each is the root over a tile of the level below
+    while (i > 0 && level.count() < most) {  // Each hash is the root of a tile one level down.
       std::vector<Hash> tile = files.Read(i - 1, level.count() * kTile, kTile);
       if (tile.size() < kTile) {
         return Status::Other("could not read " + files.levels_.at(i - 1).path +

@@ -1,12 +1,12 @@
 #pragma once
-// The levels of the history tree (core/chain/history_tree.h) in the files history/0, history/1, …
+// Stores the levels of the history tree (core/chain/history_tree.h) in history/0, history/1, …
 //
-// A file is the plain row of its level's hashes, 32 bytes each: no header, no index. File 0 has whole
-// tiles of 256 hashes only. What follows them is in memory, and comes from the ledger after a start.
-// This class syncs nothing, because all of it can be made again. Tiles that the cluster has dropped
-// (core/chain/kept_tiles.h) are holes in the files, which take no space.
+// Each file is a plain array of its level's 32-byte hashes, without header or index. File 0 holds
+// only complete tiles of 256 hashes; the rest is in memory, and is read from the ledger after a
+// start. Nothing is synced, because everything can be rebuilt. Tiles that the cluster has dropped
+// (core/chain/kept_tiles.h) are holes in the files, and take no space.
 //
-// This class has no lock and no thread (history_store.h has both).
+// This class has no lock and no thread; HistoryStore (history_store.h) adds both.
 
 #include <array>
 #include <optional>
@@ -23,67 +23,65 @@ namespace cairn::storage {
 
 class HistoryFiles {
  public:
-  /// Hashes of a tile.
   static constexpr std::size_t kTile = std::size_t{1} << chain::kLevelBits;
 
-  /// Opens the files in `directory`, which it makes if it is missing, and cuts off what is beyond
-  /// the first `most` blocks; all of them, if an entry is missing above a hole. Other if that is not
-  /// possible.
+  /// Opens or creates the files in `directory`, and truncates them to at most `max_size` blocks.
+  /// Empties them if the parent hash of a dropped tile is missing. Returns kOther on an I/O error.
   static Result<HistoryFiles> Open(const std::string& directory, Slot most);
 
   [[nodiscard]] const chain::HistoryTree& tree() const { return tree_; }
-  /// Adds the block at slot tree().size(), in memory only.
+  /// Appends the block at slot tree().size(), in memory only.
   void Add(const Hash& block);
-  /// The same for the block's entry of level 0.
+  /// Like Add, but takes the block's leaf hash.
   void AddLeaf(const Hash& leaf);
-  /// As chain::ReadLevel: fewer hashes come back if they can't be read.
+  /// Implements chain::ReadLevel: returns fewer hashes if a read fails.
   [[nodiscard]] std::vector<Hash> Read(std::size_t level, std::uint64_t first,
                                        std::size_t count) const;
 
-  /// Like Read, within one tile, but what comes from a file is checked against the entries above it, up to
-  /// one in memory. Nothing comes back if that fails; then sound() says so.
+  /// Like Read, but within one tile, and verifies hashes from a file against their ancestors, up to
+  /// one in memory. Returns no hashes and sets valid_blocks() if that fails.
   [[nodiscard]] std::vector<Hash> ReadChecked(std::size_t level, std::uint64_t first,
                                               std::size_t count) const;
-  /// Set if ReadChecked has met damage: the number of blocks before it.
+  /// Returns the number of blocks before the first damage that ReadChecked has found, if any.
   [[nodiscard]] const std::optional<Slot>& sound() const { return sound_; }
 
-  /// Whether the files have this tile, and the entry above it.
+  /// Returns true if both the tile and its parent hash are in the files.
   [[nodiscard]] bool HasWritten(std::size_t level, std::uint64_t tile) const {
     return level + 1 < levels_.size() && (tile + 1) * kTile <= levels_.at(level).written &&
            tile < levels_.at(level + 1).saved;
   }
-  /// Whether the tile fits the entry above it; also true if a file can't be read. Requires:
-  /// HasWritten. May run while another thread adds blocks.
+  /// Returns true if the tile's root equals its parent hash, or if a file can't be read. Requires:
+  /// IsWritten. May run while another thread adds blocks.
   [[nodiscard]] bool FitsAbove(std::size_t level, std::uint64_t tile) const;
 
-  /// Whether the entries in memory, which Open took from the files, fit the kept tiles below them.
+  /// Returns true if the hashes that Open loaded into memory match the kept tiles below them.
   [[nodiscard]] bool EdgeFits(const chain::KeptTiles& kept) const;
 
-  /// What the files lack.
+  /// Consecutive hashes of one level that are to be written.
   struct Piece {
     std::size_t level = 0;
     std::uint64_t first = 0;  ///< The index of the first hash.
     std::vector<Hash> hashes;
   };
   [[nodiscard]] std::vector<Piece> Unwritten() const;
-  /// Writes the piece to its place. May run while another thread adds blocks.
+  /// Writes the chunk at its offset. May run while another thread adds blocks.
   [[nodiscard]] Status Write(const Piece& piece) const;
-  /// The piece was written: memory forgets its whole tiles.
+  /// Records that the chunk was written, and drops its complete tiles from memory.
   void Forget(const Piece& piece);
-  /// Gives the files the lengths of a history of `size` blocks. What was not written becomes a hole.
-  /// Only a later Open sees the result.
+  /// Resizes the files for a history of `size` blocks; unwritten ranges become holes. Only a later
+  /// Open sees the result.
   [[nodiscard]] Status Lengthen(Slot size) const;
-  /// Gives the space of all other tiles back. May run while another thread adds blocks.
+  /// Frees the disk space of all tiles that are not kept. May run while another thread adds blocks.
   [[nodiscard]] Status KeepOnly(const chain::KeptTiles& kept) const;
 
  private:
   struct Level {
     std::string path;
     FileDescriptor file;
-    std::uint64_t written = 0;  // hashes that are in the file only: whole tiles
-    std::vector<Hash> fresh;    // those that follow them
-    std::uint64_t saved = 0;    // hashes in the file
-    // The last tile that was checked: a proof reads it several times.
+    std::uint64_t written = 0;  // The complete tiles before this index are only in the file.
+    std::vector<Hash> fresh;    // The hashes from tail_start on.
+    std::uint64_t saved = 0;    // The number of hashes in the file.
+    // Caches the last verified tile, because a proof reads it several times.
     mutable std::optional<std::uint64_t> checked;
     mutable std::vector<Hash> checked_hashes;
 

@@ -15,16 +15,15 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-/// Time between two looks for something to write.
 constexpr auto kEvery = std::chrono::seconds(1);
-/// Tiles that are checked in that time: this takes about a millisecond.
+/// Checking this many tiles takes about a millisecond.
 constexpr int kTilesAStep = 16;
-/// Tiles that are checked before the first use: a million blocks, which takes less than a second.
+/// The tiles that are checked before first use: a million blocks, in less than a second.
 constexpr std::uint64_t kTilesAtStart = 4096;
 constexpr auto kSayEvery = std::chrono::seconds(5);
 /// A head has at most nine signatures.
 constexpr std::size_t kMaxHeadBytes = std::size_t{64} << 10;
-/// The size of a head, with so many digits that names are in the order of sizes.
+/// File names are zero-padded to this length, so that they sort by the head's size.
 constexpr std::size_t kNameDigits = 20;
 
 std::string HeadFileName(Slot size) {
@@ -181,7 +180,7 @@ Result<std::vector<std::string>> HistoryStore::KeptHeads() const {
   return notes;
 }
 
-// --- the thread
+// --- The background thread
 
 void HistoryStore::Run() {
   Clock::duration pause{};
@@ -193,7 +192,7 @@ void HistoryStore::Run() {
       FreeDroppedTiles();
       CheckTiles();
     }
-    // It takes half of a processor at most.
+    // Sleeping as long as the work took limits the thread to half of a core.
     pause = busy ? Clock::now() - began : Clock::duration(kEvery);
   }
   WriteTiles();
@@ -245,7 +244,7 @@ Status HistoryStore::Follow(const CheckpointFile& base) {
     if (files_.tree().size() / HistoryFiles::kTile >= (slot + 1) / HistoryFiles::kTile) {
       return Status::Ok();
     }
-    compared_ = false;  // no other thread uses the files now
+    compared_ = false;  // Keeps other threads away from the files.
   }
   return CopyTiles(base);
 }
@@ -266,7 +265,7 @@ Status HistoryStore::CopyTiles(const CheckpointFile& base) {
     return status.ok();
   });
   status = status.ok() ? read : status;
-  // A power loss must not leave the new lengths without the tiles: their zeros would count as damage.
+  // Sync before resizing: after a power loss, zeros in place of the tiles would count as damage.
   status = status.ok() ? SyncFiles(path_) : status;
   status = status.ok() ? emptied->Lengthen(size) : status;
   Result<HistoryFiles> copied = status.ok() ? HistoryFiles::Open(path_, size) : status;
@@ -334,9 +333,9 @@ std::optional<bool> HistoryStore::EndsLike(const CheckpointFile& base) const {
 }
 
 bool HistoryStore::Compare(const CheckpointFile* base) {
-  // Only this thread changes the files before they are compared.
+  // No lock is needed: until the files are validated, only this thread changes them.
   const Slot size = files_.tree().size();
-  // Only the base vouches for an entry above a dropped tile.
+  // Only the base can confirm the parent hash of a dropped tile.
   const std::optional<bool> like_base = base == nullptr ? true : EndsLike(*base);
   if (!like_base) {
     return false;
@@ -363,7 +362,7 @@ bool HistoryStore::Compare(const CheckpointFile* base) {
        " is damaged, or belongs to another chain: it is rebuilt");
   Reopen(0);
   if (base != nullptr) {
-    copy_at_ = Clock::now() + kEvery;  // a disk that spoils each copy gets no rest otherwise
+    copy_at_ = Clock::now() + kEvery;  // Avoids a busy loop if the disk corrupts every copy.
   }
   return false;
 }
@@ -388,7 +387,7 @@ void HistoryStore::WriteTiles() {
 }
 
 void HistoryStore::FreeDroppedTiles() {
-  // A start takes the base that the ledger names, and expects its tiles.
+  // A start uses the ledger's base and needs its tiles, so wait until the ledger has moved too.
   if (!compared_ || freed_ == followed_ || ledger_->base() < followed_) {
     return;
   }
@@ -409,7 +408,7 @@ void HistoryStore::CheckTiles() {
     return MakeAgain(*sound);
   }
   for (int i = 0; i < kTilesAStep; ++i) {
-    // Only this thread changes what is written and kept, so it needs no lock to look at that.
+    // No lock is needed: only this thread changes which tiles are written and kept.
     tile_ = tiles_.Next(level_, tile_);
     if (!files_.HasWritten(level_, tile_)) {
       level_ = tile_ == 0 ? 0 : level_ + 1;
@@ -435,7 +434,7 @@ void HistoryStore::Reopen(Slot most) {
   if (reopened.ok()) {
     const std::lock_guard lock(mutex_);
     files_ = std::move(reopened).value();
-    compared_ = false;  // Open takes what the files say
+    compared_ = false;  // Open trusts the content of the files.
     behind_ = true;
   }
 }

@@ -31,7 +31,7 @@ std::optional<CheckpointTaker::Taken> CheckpointTaker::Poll() {
 void CheckpointTaker::Run() {
   const checkpoint::Source source{
       slot_, frozen_.get(), [this](Slot slot) { return ledger_->ReadDecided(slot); }, levels_};
-  // A failed scan looks like the end of the table. This stops the file before it gets its name.
+  // A failed scan looks like the end of the table, so the callback must abort before the rename.
   Taken taken = NewCheckpoint::Write(directory_, source, [this](std::size_t bytes) {
     bytes_.fetch_add(bytes, std::memory_order_relaxed);
     return frozen_->status().ok() && !gives_up_;

@@ -13,7 +13,7 @@ namespace cairn::storage {
 
 std::uint64_t LargestMergeBytes(const rocksdb::ColumnFamilyMetaData& files,
                                 std::size_t base_level) {
-  // RocksDB compacts level 0 at once, and the other levels in chunks.
+  // RocksDB compacts level 0 as a whole, and the other levels in chunks.
   constexpr std::uint64_t kChunkBytes = std::uint64_t{512} << 20;
   const std::uint64_t first = files.levels.at(0).size + files.levels.at(base_level).size;
   return std::min(files.size, std::max(first, kChunkBytes));
@@ -54,7 +54,7 @@ void LimitLevelZero(rocksdb::DB* db) {
   }
   rocksdb::ColumnFamilyMetaData files;
   db->GetColumnFamilyMetaData(&files);
-  constexpr std::uint64_t kMaxBytes = std::uint64_t{64} << 20;  // The next overlay waits meanwhile.
+  constexpr std::uint64_t kMaxBytes = std::uint64_t{64} << 20;  // Delays the next overlay.
   const std::uint64_t space = std::min(kMaxBytes, SpaceForCompactions(FreeSpaceAt(db)) / 2);
   std::uint64_t bytes = 0;
   std::vector<std::string> newest;
@@ -68,8 +68,8 @@ void LimitLevelZero(rocksdb::DB* db) {
   }
   if (newest.size() > 1) {
     rocksdb::CompactionOptions options;
-    options.compression = rocksdb::kDisableCompressionOption;  // This means: as configured.
-    // A refused merge is repeated after the next overlay. RocksDB reports I/O errors to its listeners.
+    options.compression = rocksdb::kDisableCompressionOption;  // Selects the configured type.
+    // The next overlay retries after a failure. RocksDB reports I/O errors to its listeners.
     db->CompactFiles(options, newest, /*output_level=*/0).PermitUncheckedError();
   }
 }

@@ -1,13 +1,14 @@
 #pragma once
-// Stores large values apart from their records, because an iterator of RocksDB loads every value that it
-// passes. In a table of format 6 (core/kv/table_rows.h), a large record becomes three rows:
+// Stores large values apart from their records, because a RocksDB iterator loads every value that
+// it passes. In a table of format 6 (core/kv/table_rows.h), a large record becomes three rows:
 //
 //   00 key   the value
 //   01 key   empty: a marker that the value row exists
 //   key      the separate form of the record (core/kv/record.h)
 //
-// The markers tell the writer which value rows an overlay replaces, without a lookup for each key. Value rows
-// sort first, so that no table block has a small row followed by a large value. Overlays hold whole records.
+// The markers let the writer find the value rows that an overlay replaces without a lookup per key.
+// Value rows sort first, so that no table block has a small row followed by a large value. Overlays
+// hold whole records.
 
 #include <functional>
 #include <optional>
@@ -23,18 +24,18 @@ namespace cairn::storage {
 
 /// Value rows and markers sort below this key.
 inline constexpr std::string_view kFirstVisibleRow = "\2";
-/// Bytes. A smaller record stays out of the blob files, however much a merge extends its head.
+/// A smaller record stays out of the blob files, however much a merge extends its head.
 inline constexpr std::size_t kLargeRecord = kLargeValue - sizeof(kv::HeadBytes);
 inline constexpr std::size_t kSeparateRecord = kLargeSeparateValue - sizeof(kv::HeadBytes);
 
-/// Finds out whether the table has format 6 once the overlay is written.
+/// Sets `separates` to whether the table has format 6 once the overlay is written.
 [[nodiscard]] rocksdb::Status SeparatesValues(rocksdb::DB* db, const Overlay& overlay,
                                               bool* separates);
 
 /// Receives a change of a row. No value means a deletion.
 using RowSink = std::function<rocksdb::Status(std::string_view key,
                                               std::optional<std::string_view> value, bool merges)>;
-/// Passes the changes that store the overlay to `sink`, in key order. The caller must write them atomically.
+/// Passes the overlay's row changes to `sink` in key order. The caller must write them atomically.
 [[nodiscard]] rocksdb::Status EncodeOverlay(rocksdb::DB* db, const Overlay& overlay,
                                             const RowSink& sink);
 
@@ -44,8 +45,8 @@ using RowSink = std::function<rocksdb::Status(std::string_view key,
 [[nodiscard]] bool IsSeparateRow(std::string_view key, std::string_view row);
 /// Returns the size of any row, including its separate value.
 [[nodiscard]] std::size_t WholeRowSize(std::string_view key, std::string_view row);
-/// Reads the value of a separate row, and sets `record` to the whole record. `snapshot` may be null. Returns
-/// Corruption if the value is missing or wrong.
+/// Reads the value of a separate row, and sets `record` to the whole record. `snapshot` may be
+/// null. Returns a Corruption status if the value is missing or wrong.
 [[nodiscard]] rocksdb::Status ReadWholeRecord(rocksdb::DB* db, const rocksdb::Snapshot* snapshot,
                                               std::string_view key, std::string_view row,
                                               std::string* record);

@@ -21,10 +21,9 @@ namespace cairn::storage {
 namespace {
 
 constexpr std::string_view kErasedMarker = "erased-";
-/// So much garbage is not worth a shrink.
 constexpr std::uint64_t kHarmlessBytes = std::uint64_t{64} << 10;
 constexpr Micros kIdleAfter = 5 * kSecond;
-/// Skipping so many tombstones takes about 15 ms.
+/// Skipping this many tombstones takes about 15 ms.
 constexpr std::uint64_t kManyTombstones = 65'536;
 constexpr Micros kTombstonePause = 10 * kSecond;
 
@@ -133,7 +132,7 @@ bool StateEraser::RunStep(Micros now) {
     case Step::kTables:
       return Compact(false);
     case Step::kLargeValues: {
-      // Only the compaction of the tables has found out what is garbage.
+      // RocksDB knows the amount of garbage only after the tables are compacted.
       const LargeValueBytes large = LargeValuesIn(db);
       const bool collects =
           goal_ != Goal::kTombstones && large.garbage > (goal_ == Goal::kErase ? 0 : large.all / 4);
@@ -182,7 +181,7 @@ bool StateEraser::Compact(bool moves_large_values) {
     if (status.IsCompactionTooLarge()) {  // Another database has just set the shared limit.
       cancel_ = true;
     }
-    if (cancel_ || is_optional) {  // RocksDB keeps the output of a cancelled compaction for hours.
+    if (cancel_ || is_optional) {  // RocksDB would keep a cancelled output for hours.
       DeleteUnusedFiles(db, stop_).PermitUncheckedError();
     }
     return status.ok() ? std::string()

@@ -1,22 +1,23 @@
 #pragma once
-// Starts all manual compactions of a state. RocksDB drops deleted and replaced rows only when further writes
-// make it compact, and a node may get none. The loop polls this object and never waits for it.
+// Runs all manual compactions of a state. RocksDB drops deleted and replaced rows only when more
+// writes make it compact, and a node may get none. The event loop polls this object and never waits
+// for it. There are three goals: erase, shrink, and remove tombstones.
 //
-// An erasure removes all such values from the files, however few they are:
+// An erasure removes all deleted and replaced values from the files, however few they are:
 //
 //   1 write the overlays, which hold the deletions
 //   2 wait for older snapshots, for which RocksDB would keep the values
 //   3 on a thread: compact all tables
-//   4 on a thread: move the large values out of their files, if any of these has garbage
+//   4 on a thread: rewrite the blob files, if any of them has garbage
 //   5 on a thread: have RocksDB delete the old files, which a reader can delay
 //   6 on a thread: sync the node's folders, so that no power loss brings a deleted file back
 //
-// An empty file `erased-SLOT` in the state's folder then records the base, so that a start does not repeat
-// the work. The file is not synced: if it is lost, the node erases again.
+// An empty file `erased-SLOT` in the state's folder then records the base, so that a start does not
+// repeat the work. The file is not synced: if it is lost, the node erases again.
 //
-// A shrink only frees space. It runs steps 1 and 3, and step 4 if a quarter of the large values is garbage.
-// A removal of tombstones runs steps 1 to 3 for the range in which scans have skipped many. Both give up if
-// space is short. The state reports their errors, as it does for automatic compactions.
+// A shrink only frees space. It runs steps 1 and 3, and step 4 if over a quarter of the blob bytes
+// is garbage. Tombstone removal runs steps 1 to 3 on the range in which scans skipped many. Both
+// give up if space is short. The state reports their errors, as for automatic compactions.
 
 #include <atomic>
 #include <cstdint>
@@ -33,34 +34,35 @@ namespace cairn::storage {
 
 class StateEraser {
  public:
-  /// The state must outlive this object. `base` is the slot that the last step records.
+  /// Erases, and then records `base`. With every goal, the state must outlive this object.
   StateEraser(State* state, Slot base);
   struct Shrink {
-    std::uint64_t live_bytes = 0;  ///< Files that are hardly larger are left alone.
+    std::uint64_t live_bytes = 0;  ///< The shrink is skipped if the files are hardly larger.
   };
-  /// Begins when writes no longer fill overlays, or space is short: overwrites would replace what it copies.
+  /// Shrinks once writes no longer fill overlays, or space is short. It waits because overwrites
+  /// would replace what it copies.
   StateEraser(State* state, Shrink shrink);
   struct Tombstones {};
-  /// Begins again whenever it is needed, but compacts for at most a twentieth of the time.
+  /// Removes tombstones whenever needed, but compacts for at most a twentieth of the time.
   StateEraser(State* state, Tombstones /*goal*/) : state_(state), goal_(Goal::kTombstones) {}
   /// Cancels the compaction, and waits for the thread.
   ~StateEraser() { cancel_ = stop_ = true; }
   StateEraser(const StateEraser&) = delete;
   StateEraser& operator=(const StateEraser&) = delete;
 
-  /// The base of the last complete erasure, or 0.
+  /// Returns the base of the last complete erasure, or 0.
   [[nodiscard]] static Slot LastErased(const State& state);
 
-  /// Continues without waiting. Returns true when the work is complete.
+  /// Advances the work without blocking. Returns true when it is complete.
   bool Poll(Micros now = system::MonotonicNow());
-  /// Poll includes this check. Call it regularly while Poll is not called.
+  /// Poll includes this check, so call it regularly only while you don't call Poll.
   void CancelIfDiskIsFull();
-  /// Whether a poll has put off the beginning.
+  /// Returns true if Poll has postponed the start of the work.
   [[nodiscard]] bool is_deferred() const { return step_ == Step::kDue && next_check_ != 0; }
   [[nodiscard]] Slot base() const { return base_; }
-  /// Why the erasure can't continue now; empty if it can. Poll retries a step that lacks free space.
+  /// Returns why the erasure is blocked, or an empty string. Poll retries a step that lacks space.
   [[nodiscard]] const std::string& obstacle() const { return obstacle_; }
-  /// Names the files that may still contain such values: the first one, and the number of the others.
+  /// Returns the first file that may still hold erased values, and the number of other such files.
   [[nodiscard]] std::string Files() const;
 
  private:
@@ -94,15 +96,15 @@ class StateEraser {
   const std::uint64_t live_bytes_ = 0;
   std::uint64_t generation_ = 0;
   Step step_ = Step::kDue;
-  Micros next_check_ = 0;  // Of IsDue.
+  Micros next_check_ = 0;  // When IsDue checks again.
   Micros compacts_since_ = 0;
-  std::uint64_t sequence_ = 0;  // RocksDB's, after step 1.
+  std::uint64_t sequence_ = 0;  // RocksDB's sequence number after step 1.
   FileNames old_files_;         // The files that the current step is to remove.
   std::string obstacle_;
   std::atomic<bool> stop_ = false;
   std::atomic<bool> cancel_ = false;  // Ends only the compaction.
   // Declared last, so that their threads end first.
-  std::future<std::string> compaction_;  // Yields the error.
+  std::future<std::string> compaction_;  // Yields the error message, or an empty string.
   std::future<Status> sync_;
   system::Worker deleter_;
 };

@@ -18,13 +18,13 @@ namespace {
 constexpr int kFilesToMerge = 3;
 constexpr int kFilesToMergeInARebuild = 12;
 constexpr std::size_t kVerifiedAtATime = std::size_t{4} << 20;
-/// A merge collects at most a quarter of the files of large values, in steps of 1 / kSteps.
+/// A compaction collects at most a quarter of the blob files, in steps of 1 / kBlobGcSteps.
 constexpr std::uint64_t kSteps = 64;
 constexpr std::uint64_t kMostSteps = 16;
-/// An overlay that is flushed must not be cut in two (state_writer.h).
+/// Larger than any overlay, because a flush must not split an overlay (state_writer.h).
 constexpr std::size_t kMoreThanAnOverlay = std::size_t{256} << 20;
 
-/// Bytes of the records that merges on this thread have replaced. RocksDB counts only their compressed size.
+/// Bytes of the records that merges on this thread replaced. RocksDB counts only compressed sizes.
 thread_local std::uint64_t replaced_bytes = 0;
 
 /// Merges the records of a key, oldest first (core/kv/record.h). Only the last value is copied.
@@ -57,7 +57,7 @@ class RecordMerge final : public rocksdb::MergeOperator {
   [[nodiscard]] const char* Name() const override { return "cairn.record"; }
 };
 
-/// A state writes no log, so any record is foreign. Replaying it could abort the process.
+/// A state writes no log, so any log record is foreign. Replaying it could abort the process.
 struct IgnoreLogs final : rocksdb::WalFilter {
   WalProcessingOption LogRecord(const rocksdb::WriteBatch& /*batch*/,
                                 rocksdb::WriteBatch* /*replacement*/,
@@ -97,15 +97,15 @@ rocksdb::Options StateOptions(rocksdb::Env* env,
   options.wal_filter = ignore_logs;
   options.avoid_flush_during_shutdown = true;
   // Each overlay becomes a file over the whole key range, so it always lands in level 0. While the
-  // other data is small, it is one sorted run, and a merge reads and writes all of it. So it
-  // pays to wait for a few overlays, and only the waiting files waste space.
+  // other data is small, it is one sorted run, which every compaction rewrites. So it pays to wait
+  // for a few overlays, and only the waiting files waste space.
   options.level0_file_num_compaction_trigger = kFilesToMerge;
   options.level_compaction_dynamic_level_bytes = true;
   options.max_bytes_for_level_base = std::uint64_t{256} << 20;
   options.target_file_size_base = std::uint64_t{16} << 20;
   options.bytes_per_sync = std::uint64_t{1} << 20;
-  options.strict_bytes_per_sync =
-      true;  // A writer waits for the disk, so no backlog piles up there.
+  // A writer waits for the disk, so that no backlog of dirty pages builds up.
+  options.strict_bytes_per_sync = true;
   options.enable_blob_files = true;
   options.blob_compression_type = options.compression;
   options.min_blob_size = kLargeValue;
@@ -167,8 +167,8 @@ rocksdb::Status VerifyLargeValues(rocksdb::DB* db,
   rocksdb::ReadOptions options;
   options.fill_cache = false;
   rocksdb::Status status;
-  // RocksDB verifies a large value when it reads it. Each part has an iterator of its own, because an
-  // iterator keeps all files that are there.
+  // RocksDB verifies a blob when it reads it. Each chunk uses a new iterator, because an iterator
+  // pins all current files.
   std::uint64_t large = 0;
   db->GetIntProperty(rocksdb::DB::Properties::kLiveBlobFileSize, &large);
   std::string next;

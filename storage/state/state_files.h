@@ -1,6 +1,6 @@
 #pragma once
-// The database below the state: how it is opened, how its damage is told from other errors, and
-// which errors its own threads meet.
+// Helpers for the RocksDB database behind the state: its options, the garbage collection of its
+// blob files, and the classification of its errors.
 
 #include <atomic>
 #include <functional>
@@ -15,7 +15,7 @@
 
 namespace cairn::storage {
 
-/// Keeps the first error of RocksDB's own threads (compaction).
+/// Records the first error of RocksDB's background threads (compaction). Thread-safe.
 class BackgroundTrouble final : public rocksdb::EventListener {
  public:
   void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) override;
@@ -28,29 +28,27 @@ class BackgroundTrouble final : public rocksdb::EventListener {
   rocksdb::Status first_;
 };
 
-/// Bytes. Values of this size and above stand in files of their own, and the tables have their
-/// places.
+/// Values of at least this size are stored in blob files; the tables hold only references to them.
 inline constexpr std::size_t kLargeValue = 4096;
-/// Replaces kLargeValue in a state with separate values (separate_values.h), whose scans skip them.
+/// Replaces kMinBlobBytes in a state with separate values (separate_values.h), which scans skip.
 inline constexpr std::size_t kLargeSeparateValue = 1024;
 
-/// RocksDB options for a state that has no log.
+/// Returns the RocksDB options for a state, which has no write-ahead log.
 [[nodiscard]] rocksdb::Options StateOptions(rocksdb::Env* env,
                                             const std::shared_ptr<BackgroundTrouble>& trouble);
 
-/// RocksDB creates a log at every start, and deletes it when its content is in a table. The logs of
-/// the state are always empty, so this function deletes them before the next start.
+/// Deletes the empty write-ahead logs; call it before opening the database. RocksDB creates a log
+/// at every start, and deletes it only once its content is in a table. A state's logs stay empty.
 [[nodiscard]] rocksdb::Status RemoveEmptyLogs(rocksdb::Env* env, const std::string& path);
 
-/// During a rebuild the state is rarely read, so its files are merged less. The remaining merges
-/// follow when it serves again.
+/// Makes compactions rarer during a rebuild, when the state is seldom read. The postponed
+/// compactions run after `rebuilding` is reset.
 [[nodiscard]] rocksdb::Status SetMerging(rocksdb::DB* db, bool rebuilding);
 
 /// Returns the free bytes on the disk of the database, or 0 after an error.
 [[nodiscard]] std::uint64_t FreeSpaceAt(rocksdb::DB* db);
 
-/// Bytes of the files of large values, of what nobody needs any more in them, and of the free space
-/// on their disk.
+/// In bytes: the blob files, the garbage in them, and the free space on their disk.
 struct LargeValueBytes {
   std::uint64_t all = 0;
   std::uint64_t garbage = 0;
@@ -58,21 +56,21 @@ struct LargeValueBytes {
 };
 [[nodiscard]] LargeValueBytes LargeValuesIn(rocksdb::DB* db);
 
-/// The part of these files, the oldest ones, that merges should collect now: they move what is still
-/// needed to new files, and delete the old ones afterwards. 0 if there is little garbage or no room.
+/// Returns the fraction of the blob files, oldest first, that compactions should rewrite without
+/// their garbage. Returns 0 if there is little garbage or no free space.
 [[nodiscard]] double PartToCollect(const LargeValueBytes& bytes);
-/// Makes merges collect that part.
+/// Configures RocksDB's blob garbage collection with the current BlobGcCutoff.
 [[nodiscard]] rocksdb::Status SetCollecting(rocksdb::DB* db);
 
-/// The error as a sentence for a person. Integrity if it is damage, otherwise Other. `what`:
-/// "read", "write".
+/// Converts a RocksDB error to a message for the operator, with kIntegrity for damage and kOther
+/// otherwise. `what` is the failed action, such as "read" or "write".
 [[nodiscard]] Status StateFailure(const char* what, const std::string& path,
                                   const rocksdb::Status& status, const Refusals& refusals);
 
-/// The part of State::VerifyFiles that covers the files of large values.
+/// Verifies the blob files for State::VerifyFiles, which describes the callback.
 [[nodiscard]] rocksdb::Status VerifyLargeValues(
     rocksdb::DB* db, const std::function<bool(std::size_t bytes)>& goes_on);
-/// Returns the bytes of table blocks, and of records below merges, that RocksDB has read on this thread.
+/// Returns the bytes that RocksDB has read on this thread: table blocks, and records under merges.
 [[nodiscard]] std::uint64_t LoadedByThisThread();
 
 }  // namespace cairn::storage

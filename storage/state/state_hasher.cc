@@ -11,7 +11,7 @@
 namespace cairn::storage {
 namespace {
 
-/// The thread rests after so many bytes, which is a millisecond or two of work on small rows.
+/// The thread pauses after this many bytes: a millisecond or two of work on small rows.
 constexpr std::size_t kHashedBetweenRests = std::size_t{128} << 10;
 
 }  // namespace

@@ -1,6 +1,6 @@
 #pragma once
-// Computes the digest of a running node's whole state (core/kv/digests.h) on a thread, at the pace of the
-// scrub's first pass. It writes nothing, so a restart replays the same blocks as without it.
+// Computes the digest of a running node's whole state (core/kv/digests.h) on a thread, at the rate
+// of the scrub's first pass. It writes nothing, so it does not change what a restart replays.
 
 #include <atomic>
 #include <cstdint>
@@ -24,18 +24,18 @@ class StateHasher {
   StateHasher(const StateHasher&) = delete;
   StateHasher& operator=(const StateHasher&) = delete;
 
-  /// Continues without waiting, on the thread that uses the state. Returns nothing until the work has ended.
-  /// The error is kIntegrity if the state is damaged.
+  /// Advances the work without blocking; call it on the thread that uses the state. Returns nothing
+  /// until the work ends, then the digest or an error (kIntegrity if the state is damaged).
   [[nodiscard]] std::optional<Result<std::uint64_t>> Poll();
-  /// Whether Poll still has work of its own, and so should be called often.
+  /// Returns true while Poll is still copying the active overlay, and so should be called often.
   [[nodiscard]] bool is_copying() const { return !worker_.started(); }
-  /// The bytes that were hashed so far.
+  /// Returns the bytes hashed so far.
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
 
  private:
   void Run();
 
-  std::unique_ptr<FrozenState> frozen_;  // Belongs to the thread once that runs.
+  std::unique_ptr<FrozenState> frozen_;  // Owned by the thread once it runs.
   std::optional<Result<std::uint64_t>> digest_;
   std::atomic<std::uint64_t> bytes_ = 0;
   std::promise<void> stop_;

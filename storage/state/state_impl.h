@@ -1,5 +1,5 @@
 #pragma once
-// The parts of a state (state.h).
+// The private implementation of State (state.h), shared by the sources in this folder.
 
 #include <deque>
 #include <memory>
@@ -16,7 +16,7 @@
 
 namespace cairn::storage {
 
-/// The tombstones among which scans have given up, and a range of keys that contains them (state_eraser.h).
+/// Counts the tombstones that made scans stop early, and bounds their keys (state_eraser.h).
 struct SkippedTombstones {
   std::uint64_t count = 0;
   std::string from;
@@ -30,24 +30,23 @@ struct State::Impl {
   std::shared_ptr<Refusals> refusals = std::make_shared<Refusals>();
   std::unique_ptr<rocksdb::Env> env;  // Declared before the database, which it must outlive.
   std::unique_ptr<rocksdb::DB> db;
-  std::unique_ptr<StateWriter> writer;  // None if read-only.
+  std::unique_ptr<StateWriter> writer;  // Null if read-only.
   std::shared_ptr<Overlay> active;
   std::shared_ptr<const Overlay> frozen;  // Null, or the overlay that the writer is writing.
-  /// Results of reads from RocksDB, including absent keys, since an overlay was last written into
-  /// it.
+  /// Caches reads from RocksDB, including absent keys. Cleared whenever an overlay is written.
   std::shared_ptr<Overlay> remembered = std::make_shared<Overlay>();
-  std::deque<std::shared_ptr<const Overlay>> written;  // The last ones, newest first.
+  std::deque<std::shared_ptr<const Overlay>> written;  // A cache, newest first.
   const std::shared_ptr<const void> capture_token = std::make_shared<int>();  // See FrozenState.
-  /// The last key that Get has read, and the beginning of its value. A change of that key clears the key.
+  /// The key that Get read last, and the start of its value. A write to the key clears this field.
   std::string last_read_key;
   std::optional<std::string> last_read_head;
-  std::string encoded;  // The last record that was merged; the next one reuses its memory.
+  std::string encoded;  // Reused by Merge to avoid allocations.
   mutable SkippedTombstones skipped;
   std::uint64_t generation = 0;
-  Micros filled_at = 0;  // When an overlay was last full, outside a rebuild; monotonic, or 0.
+  Micros filled_at = 0;  // Monotonic time at which an overlay was last full; 0 in a rebuild.
   bool rebuilding = false;
-  bool is_backlogged = false;  // The active overlay was full before the frozen one was written.
-  bool* left_open = nullptr;   // If set, the destructor reports there that the database stays open.
+  bool is_backlogged = false;  // The active overlay filled before the frozen one was written.
+  bool* left_open = nullptr;   // If not null, the destructor sets it if the database stays open.
   bool in_block = false;       // Between BeginBlock and EndBlock.
   std::uint64_t loaded_bytes = 0;
 
@@ -56,22 +55,22 @@ struct State::Impl {
   [[noreturn]] void Fail(const char* what, const rocksdb::Status& status) const;
   [[nodiscard]] bool Full() const;
   void Freeze();
-  /// Drops the frozen overlay if it is written. Returns an error if the write failed.
+  /// Retires the frozen overlay once it is written. Returns an error if the write failed.
   [[nodiscard]] rocksdb::Status PickUp(bool wait);
   [[nodiscard]] std::optional<std::string> Get(std::string_view key, bool with_value);
   [[nodiscard]] std::optional<std::string> Find(std::string_view key, bool with_value);
   /// Returns the key's entry in the newest written overlay that has one, or null.
   [[nodiscard]] const Overlay::Entry* InWritten(std::string_view key) const;
   const Overlay::Entry* InDatabase(std::string_view key, bool with_value);
-  /// The newest record, unmerged; valid until the next call.
+  /// Returns the newest record, unmerged. The view is valid until the next call.
   [[nodiscard]] std::optional<std::string_view> Latest(std::string_view key, bool with_value);
   [[nodiscard]] std::string LoadRecord(const rocksdb::Snapshot* snapshot, std::string_view key,
                                        std::string_view row) const;
-  void Forget();
-  /// Drops all but the newest written overlays.
+  void Forget();  ///< Clears `read_cache`.
+  /// Drops all but the newest `count` written overlays.
   void KeepWritten(std::size_t count);
   [[nodiscard]] bool IsWorthCaching(const Overlay& overlay) const;
-  /// Call it before the key changes. Returns true if `last_read_head` was read from this key.
+  /// Returns true if `last_read_head` belongs to `key`. Call it before every write to the key.
   bool TakeLastRead(std::string_view key);
   [[nodiscard]] std::string Scan(const StateLayers& layers, std::string_view from,
                                  std::string_view to, const Visit& visit, const Some& how) const;

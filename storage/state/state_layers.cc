@@ -12,13 +12,13 @@
 namespace cairn::storage {
 namespace {
 
-/// Reading so many entries costs less than finding their tallies.
+/// Reading this many entries costs less than finding their tallies.
 constexpr std::size_t kFewEntries = 16;
-/// After so many entries a scan is taken for a long one, and reads ahead.
+/// After this many entries a scan counts as long, and enables readahead.
 constexpr std::size_t kManyEntries = 256;
 constexpr std::size_t kScanAheadBytes = std::size_t{64} << 10;
 
-/// The smaller of the keys at which the cursors stand; empty if both are at their end.
+/// Returns the smaller of the cursors' keys, or nothing if both are at their end.
 std::optional<std::string_view> Least(const Overlay::Cursor& a, const Overlay::Cursor& b) {
   if (a.at() == nullptr || b.at() == nullptr) {
     const Overlay::Entry* const one = a.at() != nullptr ? a.at() : b.at();
@@ -27,21 +27,21 @@ std::optional<std::string_view> Least(const Overlay::Cursor& a, const Overlay::C
   return std::min(a.at()->key(), b.at()->key());
 }
 
-/// The entries of a range in RocksDB. It asks the iterator for each fact once, because Debian's build
-/// checks assertions in every call.
+/// Iterates over a range in RocksDB. It caches the iterator's answers, because Debian's build of
+/// RocksDB checks assertions in every call.
 class WrittenCursor {
  public:
   WrittenCursor(rocksdb::DB* db, const rocksdb::Snapshot* snapshot, std::string_view from,
                 std::string_view to, std::size_t most_erased)
       : db_(db), bound_(ToSlice(to)) {
-    options_.max_skippable_internal_keys = most_erased;  // in one step
+    options_.max_skippable_internal_keys = most_erased;  // The limit applies to each step.
     options_.fill_cache = false;
     options_.snapshot = snapshot;
     options_.iterate_upper_bound = to.empty() ? nullptr : &bound_;
     Seek(std::max(from, kFirstVisibleRow));
   }
 
-  /// Empty at the end, after an error, and when it has given up.
+  /// Returns nothing at the end, after an error, and after too many tombstones.
   [[nodiscard]] const std::optional<std::string_view>& key() const { return key_; }
   [[nodiscard]] std::string_view value() const { return at_->value().ToStringView(); }
   [[nodiscard]] rocksdb::Status status() const {
@@ -56,9 +56,9 @@ class WrittenCursor {
     loaded_ = ReadWholeRecord(db_, options_.snapshot, *key_, row, &record_);
     return loaded_.ok() && visit(*key_, record_);
   }
-  /// Set if one step met too many erased entries: it has passed all keys before this one.
+  /// Set if one step met too many tombstones. The cursor has passed all keys before this one.
   [[nodiscard]] const std::optional<std::string>& gave_up_at() const { return gave_up_at_; }
-  /// The erased entries that it has stepped over.
+  /// Returns the number of tombstones skipped so far.
   [[nodiscard]] std::size_t erased() const {
     return counters_->internal_delete_skipped_count - erased_before_;
   }
@@ -73,7 +73,7 @@ class WrittenCursor {
     }
   }
 
-  /// Moves past the entries before `bound` whose tallies `take` takes. False if there are none.
+  /// Skips the entries before `bound` whose tallies `take` accepts. Returns false if it skips none.
   bool Skip(const Tallies& tallies, std::string_view bound, const kv::TableView::Take& take) {
     if (passed_ < kFewEntries) {
       return false;
@@ -145,9 +145,9 @@ rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers, std::stri
   WrittenCursor written(db, layers.written, from, to, how.most_erased);
   Overlay::Cursor active(layers.active, from, to, layers.mark);
   Overlay::Cursor frozen(layers.frozen, from, to);
-  std::size_t erased = 0;  // in the overlays
-  // Erased entries of RocksDB count only once the scan has reached the entry behind them. If it gave up
-  // at an overlay's key among them, the next scan would step over them again for each such key.
+  std::size_t erased = 0;  // Tombstones skipped in the overlays.
+  // RocksDB's tombstones count only once the scan reaches the entry after them. If it stopped at an
+  // overlay's key among them, the next scan would skip them again for each such key.
   std::size_t behind = 0;
   const auto gives_up_at = [&](std::string_view key) {
     if (how.most_erased != 0 && erased + behind >= how.most_erased && key > from) {
@@ -157,7 +157,7 @@ rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers, std::stri
   };
   while (true) {
     const std::optional<std::string_view> key = Least(active, frozen);
-    // Most entries are in no overlay: nothing is copied.
+    // Fast path without copies: most entries are in no overlay.
     while (written.key() && (!key || *written.key() < *key)) {
       if (how.take && layers.tallies != nullptr &&
           written.Skip(*layers.tallies, key.value_or(to), how.take)) {

@@ -1,5 +1,5 @@
 #pragma once
-// The three layers of the state (state.h), read as one.
+// Merged reads over the state's three layers (state.h): active overlay, frozen overlay, RocksDB.
 
 #include <optional>
 #include <string>
@@ -13,20 +13,21 @@ namespace cairn::storage {
 
 struct StateLayers {
   const Overlay* active = nullptr;
-  const Overlay* frozen = nullptr;                 ///< Null: there is none.
-  Overlay::Mark mark = Overlay::Cursor::kPresent;  ///< Of the active overlay.
-  const rocksdb::Snapshot* written = nullptr;      ///< Null: what RocksDB has now.
-  /// Of `written`, with or without the frozen overlay: no tally is used across a key of an overlay.
+  const Overlay* frozen = nullptr;                 ///< May be null.
+  Overlay::Mark mark = Overlay::Cursor::kPresent;  ///< The active overlay is read at this mark.
+  const rocksdb::Snapshot* written = nullptr;      ///< Null means RocksDB's current data.
+  /// Describes `snapshot`, with or without the frozen overlay; no tally that spans a key of an
+  /// overlay is used. May be null.
   const Tallies* tallies = nullptr;
 };
 
 [[nodiscard]] std::optional<std::string> TextOf(std::optional<std::string_view> value);
-/// What a key has when the entries of the overlays (null: none) lie on top of its record in RocksDB.
+/// Returns a key's value, given its record in RocksDB and its overlay entries, which may be null.
 [[nodiscard]] std::optional<std::string> Merged(std::optional<std::string_view> written,
                                                 const Overlay::Entry* frozen,
                                                 const Overlay::Entry* active);
-/// As kv::TableView::ScanSome, of heads; `take` gets nothing without tallies. Sets `rest` if it gives up. Returns an
-/// error of RocksDB.
+/// Implements kv::TableView::ScanSome, and sets `resume_key` if the scan stops early. Calls
+/// `how.take` only if `layers` has tallies. Returns RocksDB's error, if any.
 [[nodiscard]] rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers,
                                          std::string_view from, std::string_view to,
                                          const kv::TableView::Visit& visit,

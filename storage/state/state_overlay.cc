@@ -12,19 +12,18 @@
 namespace cairn::storage {
 namespace {
 
-constexpr std::size_t kFirstPlaces = 16;  // of a shard
+constexpr std::size_t kFirstPlaces = 16;  // Per shard.
 constexpr std::size_t kPieceBytes = std::size_t{256} << 10;
-/// Notes keep their memory up to this size, which a block with a large value needs: the first touch of new
-/// memory takes longer than all other work on it.
+/// The queue keeps its buffer up to this size, which a block with a large value needs: the first
+/// touch of new memory takes longer than all other work on it.
 constexpr std::size_t kKeptNoteBytes = std::size_t{4} << 20;
-/// The number of places that are prefetched at a time: slightly more than a processor can load in
-/// parallel.
+/// The number of buckets prefetched at a time: slightly more than a CPU can load in parallel.
 constexpr std::size_t kMostNoted = 64;
 /// Bytes by which the head of a record usually grows when its key is written again.
 constexpr std::size_t kHeadMayGrow = 6;
-/// Entries that one cursor sorts, at most: about a millisecond. The next cursor goes on.
+/// The most entries that one cursor sorts, which takes about a millisecond.
 constexpr std::size_t kSortedAtATime = 4096;
-/// Bytes of memory for an entry that was replaced after a mark, beside the entry itself.
+/// The memory for tracking an entry that was replaced after a mark, excluding the entry itself.
 constexpr std::size_t kBeforeBytes = 48;
 /// The cost of replaying a change, in addition to its bytes.
 constexpr std::size_t kChangeBytes = 128;
@@ -58,7 +57,7 @@ Overlay::Overlay(bool sorts) : sorts_(sorts) {
   }
 }
 
-/// The index of the key in its shard, or the free place where it belongs.
+/// Returns the index of the key's bucket in its shard, or of the free bucket where it belongs.
 std::size_t Overlay::PlaceOf(std::string_view key, std::size_t hash) const {
   const std::vector<Place>& places = shards_[ShardOf(hash)].places;
   const std::size_t mask = places.size() - 1;
@@ -87,7 +86,7 @@ void Overlay::Grow(std::size_t index) {
       ++entries;
     }
   }
-  // All shards fill at one rate. They grow at loads from 3/8 to 5/8, and so at different times.
+  // All shards fill at the same rate, so they grow at different load factors, from 3/8 to 5/8.
   const std::size_t shards = shards_.size();
   shards_[index].room = places.size() * (3 * shards + 2 * index) / (8 * shards) - entries;
 }
@@ -118,7 +117,7 @@ Overlay::Entry* Overlay::NewEntry(std::string_view key, std::size_t room) {
   return entry;
 }
 
-/// The key's entry, new or existing, with room for a value of that size. A new one gets `spare` more.
+/// Returns the key's entry, with capacity for `value_bytes`. A new entry gets `spare` more bytes.
 Overlay::Entry* Overlay::EntryFor(std::string_view key, std::size_t hash, std::size_t value_bytes,
                                   std::size_t spare) {
   Shard& shard = shards_[ShardOf(hash)];
@@ -179,7 +178,7 @@ void Overlay::Make(const Noted& noted) {
   changed_bytes_ += key.size() + value.size() + kChangeBytes;
 }
 
-/// Writes the two parts of a value into the key's entry.
+/// Stores `head` followed by `value` in the key's entry.
 Overlay::Entry* Overlay::Write(std::string_view key, std::size_t hash, std::string_view head,
                                std::string_view value, std::size_t spare) {
   const std::size_t size = head.size() + value.size();
@@ -231,7 +230,7 @@ const Overlay::Entry* Overlay::Find(std::string_view key) const {
   return Find(key, HashOf(key));
 }
 
-/// What the key of the entry had at the mark; null if that was nothing.
+/// Returns the version of the entry at the mark, or null if the key had no entry then.
 const Overlay::Entry* Overlay::AtMark(const Entry* entry, Mark mark) const {
   while (entry != nullptr && entry->marks_ > mark) {
     const auto before = before_.find(entry);
@@ -287,7 +286,7 @@ void Overlay::NoteCopy(const Entry* entry) {
   }
 }
 
-/// Sorts some of the entries that are in no run yet.
+/// Sorts a batch of the entries that are in no run yet.
 void Overlay::Order() const {
   const std::size_t count = std::min(unsorted_.size(), kSortedAtATime);
   if (count == 0) {
@@ -343,7 +342,7 @@ const Overlay::Entry* Overlay::Cursor::First() const {
   return std::min(loose_.front(), pieces_.front().front(), ComesBefore);
 }
 
-/// Finds the entry where the cursor stands, or the next one that was there at the mark.
+/// Moves to the first remaining entry that existed at the mark.
 void Overlay::Cursor::Look() {
   for (at_ = nullptr; const Entry* const first = First(); Drop()) {
     at_ = overlay_->AtMark(first->is_replaced_ ? overlay_->Find(first->key()) : first, mark_);

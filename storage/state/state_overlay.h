@@ -1,20 +1,19 @@
 #pragma once
-// An overlay: the changes to the state that RocksDB does not hold yet. It is a hash table, because
-// the state machine mostly puts and rarely walks in order. Entries are sorted only when somebody
-// walks, some thousands at a time: each cursor leaves less to do for the next one. An overlay that
-// follows a walked one sorts its entries as they come.
+// An overlay is the state's write buffer: it holds the changes that are not yet in RocksDB. It is a
+// hash table, because the state machine mostly puts and rarely scans. Entries are sorted lazily, a
+// few thousand per cursor, so each cursor leaves less work for the next. The successor of a scanned
+// overlay sorts its entries as they arrive.
 //
-// The key and the value of an entry lie together in large pieces of memory that are freed as a
-// whole. So a put touches two places and allocates nothing, and an overlay reports exactly the
-// memory that it takes. Both places usually miss the processor's cache, and waiting for them was
-// half the cost of applying a block. So changes are noted first and made in batches, after all
-// their places have been prefetched.
+// An entry's key and value are stored together in an arena. So a put touches only a bucket and an
+// entry, allocates nothing, and the memory use is known exactly. Both accesses usually miss the CPU
+// cache, which would be half the cost of applying a block. So changes are queued, and applied in
+// batches after their buckets and entries are prefetched.
 //
-// A long delete brings millions of entries into one overlay. So the hash table consists of shards, which
-// grow one at a time.
+// A large delete puts millions of entries into one overlay, so the hash table is split into shards
+// that grow one at a time.
 //
-// A cursor can walk an overlay as it was at a mark. A mark costs nothing. The first change of a key
-// after it leaves the old entry in place.
+// A mark is a snapshot that costs nothing to take: a cursor can read the overlay as it was at a
+// mark, because the first change of a key after the mark preserves the old entry.
 
 #include <array>
 #include <cstddef>
@@ -36,13 +35,13 @@ class Overlay {
   static constexpr int kShardBits = 6;
   static constexpr std::size_t kShards = std::size_t{1} << kShardBits;
 
-  /// A key, and its value or "erased".
+  /// A key with its value or a tombstone.
   class Entry {
    public:
     [[nodiscard]] std::string_view key() const { return {Bytes(), key_bytes_}; }
-    /// The value is to be merged with what lies below this overlay (core/kv/record.h).
+    /// Returns true if the value must be merged with the key's older record (core/kv/record.h).
     [[nodiscard]] bool merges() const { return merges_; }
-    /// Empty if the key is erased.
+    /// Returns nothing if the key is erased.
     [[nodiscard]] std::optional<std::string_view> value() const {
       return erased_ ? std::nullopt
                      : std::optional<std::string_view>(std::in_place, Bytes() + key_bytes_,
@@ -57,58 +56,56 @@ class Overlay {
 
     std::uint32_t key_bytes_ = 0;
     std::uint32_t value_bytes_ = 0;
-    std::uint32_t room_ = 0;  // The room for a value.
-    Mark marks_ = 0;          // At its last change.
+    std::uint32_t room_ = 0;  // Bytes allocated for the value.
+    Mark marks_ = 0;          // The number of marks at the entry's last change.
     bool erased_ = false;
     bool merges_ = false;
     bool is_replaced_ = false;  // A newer entry has the key.
   };
 
-  /// `sorts`: somebody will probably walk it.
+  /// Set `sort_eagerly` if the overlay will probably be scanned.
   explicit Overlay(bool sorts = false);
 
   void Put(std::string_view key, std::string_view value) { Note(key, value, Change::kPut); }
   void Merge(std::string_view key, std::string_view record) { Note(key, record, Change::kMerge); }
   void Erase(std::string_view key) { Note(key, {}, Change::kErase); }
-  /// Makes the noted changes. All functions below require it.
+  /// Applies the changes that Put, Merge and Erase have queued. All functions below require that.
   void Settle();
 
-  /// Sets a mark after all changes that were made.
+  /// Sets a mark after all applied changes, and returns it.
   Mark SetMark() { return marks_++; }
 
-  /// Null if this overlay has no entry for the key. Valid until the next change.
+  /// Returns the key's entry, or null. The pointer is valid until the next change.
   [[nodiscard]] const Entry* Find(std::string_view key) const;
-  /// All entries, sorted by key.
+  /// Returns all entries, sorted by key.
   [[nodiscard]] std::vector<const Entry*> Sorted() const;
-  /// One of kShards parts of the entries, in no order. A key is in the same part of every overlay.
+  /// Returns the entries of one shard, unordered. A key is in the same shard of every overlay.
   [[nodiscard]] std::vector<const Entry*> InShard(std::size_t shard) const;
-  /// A copy of the entries as they were at the mark. Like Sorted, it may run on another thread than a
-  /// cursor, as long as the overlay does not change.
+  /// Returns a copy of the entries as they were at the mark. Like Sorted, it may run concurrently
+  /// with a cursor on another thread, as long as the overlay does not change.
   [[nodiscard]] std::unique_ptr<Overlay> CopyAt(Mark mark) const;
-  /// Adds one shard's entries, as they were at the mark, to `copy`. It does not require Settle.
+  /// Adds one shard's entries, as they were at the mark, to `copy`. Does not require ApplyPending.
   void CopyShardAt(std::size_t shard, Mark mark, Overlay* copy) const;
 
-  /// Whether a cursor has walked it.
+  /// Returns true if a cursor has been opened on this overlay.
   [[nodiscard]] bool was_walked() const { return was_walked_; }
   [[nodiscard]] bool empty() const { return count_ == 0; }
   [[nodiscard]] std::size_t size() const { return count_; }
-  /// The number of bytes of memory that the entries take.
   [[nodiscard]] std::size_t held_bytes() const { return held_bytes_; }
   /// Returns the average memory of an entry, or 0 if there is none.
   [[nodiscard]] std::size_t BytesPerEntry() const { return empty() ? 0 : held_bytes_ / count_; }
-  /// The number of bytes of all changes so far, including repeated changes of a key: the work of a
-  /// replay.
+  /// Returns the bytes of all changes, including repeated changes of a key: the cost of a replay.
   [[nodiscard]] std::size_t changed_bytes() const { return changed_bytes_; }
 
-  /// Walks the entries with from <= key < to (an empty `to`: to the end) in order, as they were at
-  /// the mark. The overlay must not change meanwhile. A null overlay counts as empty.
+  /// Iterates in order over the entries with from <= key < to, as they were at the mark. An empty
+  /// `to` means no bound. The overlay must not change meanwhile. A null overlay counts as empty.
   class Cursor {
    public:
     static constexpr Mark kPresent = ~Mark{0};
     Cursor(const Overlay* overlay, std::string_view from, std::string_view to,
            Mark mark = kPresent);
 
-    /// Null at the end.
+    /// Returns null at the end.
     [[nodiscard]] const Entry* at() const { return at_; }
     [[nodiscard]] bool IsAt(std::string_view key) const {
       return at() != nullptr && at()->key() == key;
@@ -123,16 +120,15 @@ class Overlay {
 
     const Overlay* overlay_;
     Mark mark_;
-    // Two heaps: the least entry is at the front.
+    // Two min-heaps, ordered by key.
     std::vector<const Entry*> loose_;
-    std::vector<Piece> pieces_;  // none is empty
+    std::vector<Piece> pieces_;  // No span is empty.
     const Entry* at_ = nullptr;
   };
 
  private:
   enum class Change : std::uint8_t { kPut, kMerge, kErase };
-  /// Sorted entries. An entry that has grown since then stands here with its old place, which still
-  /// has the key.
+  /// Sorted entries. A run may point to a replaced entry, whose key is still valid.
   using Run = std::vector<const Entry*>;
 
   struct Place {
@@ -142,19 +138,19 @@ class Overlay {
 
   struct Shard {
     std::vector<Place> places;  // Open addressing; the size is a power of two.
-    std::size_t room = 0;       // for more entries, before it grows
+    std::size_t room = 0;       // The insertions left before the shard grows.
   };
 
   struct Noted {
     std::size_t hash = 0;
-    std::size_t offset = 0;  // In noted_bytes_: the key, then the value.
+    std::size_t offset = 0;  // Into pending_bytes_: the key, then the value.
     std::size_t key_bytes = 0;
     std::size_t value_bytes = 0;
     Change change = Change::kPut;
   };
 
   void Note(std::string_view key, std::string_view value, Change change);
-  /// Notes a copy of another overlay's entry, unless it is null.
+  /// Queues a copy of another overlay's entry, unless it is null.
   void NoteCopy(const Entry* entry);
   void Make(const Noted& noted);
   [[nodiscard]] static std::size_t ShardOf(std::size_t hash) {
@@ -177,15 +173,16 @@ class Overlay {
   std::string noted_bytes_;
   std::size_t count_ = 0;
   Mark marks_ = 0;
-  std::unordered_map<const Entry*, const Entry*> before_;  // What an entry replaced after a mark.
-  // For cursors: all entries are in one of the two. Only the thread that changes the overlay, or the
-  // only one that reads it in order, uses them.
+  // Maps an entry to its version before a mark.
+  std::unordered_map<const Entry*, const Entry*> before_;
+  // For cursors: each entry is in `runs_` or `unsorted_`. Only the thread that changes the overlay,
+  // or the single thread that scans it, uses these members.
   mutable std::vector<Run> runs_;
   mutable std::vector<const Entry*> unsorted_;
   mutable bool was_walked_ = false;
   bool sorts_ = false;
   std::vector<std::unique_ptr<char[]>> pieces_;
-  char* free_ = nullptr;  // In the last shared piece.
+  char* free_ = nullptr;  // Points into the last shared chunk.
   std::size_t free_bytes_ = 0;
   std::size_t held_bytes_ = 0;
   std::size_t changed_bytes_ = 0;

@@ -10,7 +10,7 @@
 
 namespace cairn::storage {
 
-/// What a snapshot holds on to. The overlays are freed by the writer's thread.
+/// The view that State::Snapshot returns. The writer's thread frees its overlays.
 class State::Kept final : public kv::TableView {
  public:
   explicit Kept(Impl* impl)

@@ -16,9 +16,8 @@ namespace {
 
 /// The three lengths and the flag of a row in a checkpoint.
 constexpr std::uint64_t kRowFrameBytes = 13;
-/// A step ends when it has noted so many keys.
 constexpr std::size_t kNotedInAStep = 2048;
-/// Each piece has an iterator of its own, because an iterator keeps all files that are there.
+/// Each chunk uses a new iterator, because an iterator pins all current files.
 constexpr std::size_t kWeighedAtATime = std::size_t{4} << 20;
 
 }  // namespace

@@ -1,11 +1,11 @@
 #pragma once
-// Counts the live data of a running state: its keys, and the bytes that its rows would take in a checkpoint.
-// A put never reads the row that it replaces, so no running sum exists.
+// Measures the live data of a running state: its keys, and the bytes that its rows would take in a
+// checkpoint. A put never reads the row that it replaces, so the state has no running total.
 //
-//   1 in the loop, a shard at a time: note the hash and the size of each key in the overlays
-//   2 on another thread: read the database, and leave out the keys that were noted
+//   1 on the event loop, shard by shard: count the overlays' entries, and record their keys' hashes
+//   2 on another thread: scan the database, and skip the recorded keys
 //
-// It takes no snapshot and sorts no overlay. The result is exact if the state does not change meanwhile.
+// It takes no snapshot and sorts no overlay. The result is exact if the state does not change.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,15 +23,15 @@ class StateWeight {
   /// The state must outlive this object.
   explicit StateWeight(const State* state) : state_(state) {}
 
-  /// One short step, on the thread that uses the state. True after the last one.
+  /// Runs a short part of step 1, on the thread that uses the state. Returns true when done.
   [[nodiscard]] bool NoteSome();
-  /// Reads some megabytes, on any thread. True after the last ones. Requires: NoteSome has returned true.
+  /// Runs a few megabytes of step 2, on any thread. Returns true when done. Requires: step 1 ended.
   [[nodiscard]] bool ReadSome();
-  /// After that, the result. Nothing if a read has failed; the scrub reports damage.
+  /// Returns the size after step 2, or nothing if a read failed. The scrub reports any damage.
   [[nodiscard]] std::optional<std::uint64_t> bytes() const {
     return has_failed_ ? std::nullopt : std::optional(bytes_);
   }
-  /// The number of keys in the store. Requires: bytes() has a value.
+  /// Returns the number of keys in the store. Requires: bytes() has a value.
   [[nodiscard]] std::uint64_t keys() const { return keys_; }
 
  private:
@@ -39,8 +39,8 @@ class StateWeight {
 
   const State* state_;
   std::size_t shard_ = 0;
-  std::vector<std::size_t> noted_;  // hashes of keys
-  std::string next_;                // the key at which ReadSome goes on
+  std::vector<std::size_t> noted_;
+  std::string next_;  // Where ScanDatabase continues.
   std::uint64_t bytes_ = 0;
   std::uint64_t keys_ = 0;
   bool has_failed_ = false;

@@ -37,17 +37,17 @@ rocksdb::Status TakeIn(rocksdb::DB* db, const std::string& file) {
   options.move_files = true;
   // The file is not changed after it was synced; its sequence number is in the manifest.
   options.write_global_seqno = false;
-  // Data is written only by ingesting files, so no memtable can overlap them.
+  // The memtable is flushed after every write, so it can't overlap the file.
   options.allow_blocking_flush = false;
   options.verify_checksums_before_ingest = true;
-  // Without a snapshot, the first file would leave the sequence number at 0. A compaction does not keep
-  // what a later snapshot with that number needs.
+  // Without a snapshot, the first file would leave the sequence number at 0, and a compaction would
+  // not preserve the data of a later snapshot with that number.
   const rocksdb::ManagedSnapshot forces_a_number(db);
   return db->IngestExternalFile({file}, options);
 }
 
-/// Writes the overlay by a flush, which puts large values into files of their own. A merge of files
-/// leaves such a value where it is, so each large record is complete from the beginning.
+/// Writes the overlay with a flush, which puts large values into blob files. Compactions leave
+/// those values untouched, so a large record is merged with its predecessor here.
 rocksdb::Status FlushOut(rocksdb::DB* db, const Overlay& overlay) {
   // One batch, because a compaction on another thread may flush at any moment (state_eraser.h).
   rocksdb::WriteBatch batch(overlay.held_bytes());
@@ -116,7 +116,7 @@ rocksdb::Status RemoveIncoming(rocksdb::Env* env, const std::string& path) {
 }
 
 StateWriter::StateWriter(rocksdb::DB* db, std::string path) : db_(db), path_(std::move(path)) {
-  worker_.Post([] {});  // If the system refuses the thread, the start fails, and not a later write.
+  worker_.Post([] {});  // If no thread can be created, fail at startup and not in a later write.
   UpdateTallies();
 }
 

@@ -11,9 +11,10 @@ namespace cairn::storage {
 namespace {
 
 constexpr const char* kProperty = "cairn.tallies.1";
-/// RocksDB keeps properties in memory. Each part of a count reads about one stretch key by key.
+/// A trade-off: RocksDB keeps properties in memory, and each page of a count reads about one
+/// segment key by key.
 constexpr std::size_t kStretchEntries = 256;
-/// Stands for the size of a record in a blob file, which a collector does not see: more than any part holds.
+/// The assumed size of a record in a blob file, which a collector can't see. It exceeds any page.
 constexpr std::size_t kUnknownBytes = std::size_t{1} << 32;
 
 class TallyCollector final : public rocksdb::TablePropertiesCollector {
@@ -46,7 +47,7 @@ class TallyCollector final : public rocksdb::TablePropertiesCollector {
   [[nodiscard]] const char* Name() const override { return kProperty; }
 
  private:
-  /// `bytes`: of the record; nothing for anything else.
+  /// `bytes` is the size of the record, or unset if the entry is not a record.
   void Count(std::string_view key, std::optional<std::size_t> bytes) {
     if (tally_.entries == 0) {
       first_ = key;

@@ -1,13 +1,14 @@
 #pragma once
-// Tallies let a count skip keys (Moerkotte, "Small Materialized Aggregates", VLDB 1998). Each table
-// file cuts its keys of the store into stretches, and describes them in a table property:
+// Tallies are precomputed counts that let a count skip keys (Moerkotte, "Small Materialized
+// Aggregates", VLDB 1998). Each table file divides the store's keys into segments, and describes
+// them in a table property:
 //
-//   property  string last key of the file | stretches, in order
-//   stretch   string first key | string last key | u64 entries | u64 bytes (kv::Tally)
+//   property  string last key of the file | segments, in order
+//   segment   string first key | string last key | u64 entries | u64 bytes (kv::Tally)
 //
-// `entries` is 0 if the stretch has anything but one record for each key, such as a deletion. A tally
-// is true of the whole database if no other stretch overlaps its own. That is usual for keys that were
-// written in order, and rare while writes are scattered over all keys.
+// `entries` is 0 if the segment has anything but one record per key, such as a deletion. A tally is
+// valid for the whole database if no other segment overlaps its own. That is usual for keys that
+// were written in order, and rare while writes are scattered over all keys.
 
 #include <memory>
 #include <optional>
@@ -21,23 +22,23 @@
 
 namespace cairn::storage {
 
-/// Writes the property. Requires: the value of each key that begins with kv::kEntryPrefix is a record.
+/// Returns the factory that writes the property. Requires: all kv::kEntryPrefix rows are records.
 [[nodiscard]] std::shared_ptr<rocksdb::TablePropertiesCollectorFactory> TallyCollectors();
 
-/// The properties of all files of a database at one moment.
+/// The tally properties of all table files of a database at one moment.
 using Tallies = std::vector<std::shared_ptr<const std::string>>;
-/// The result is empty if a file has none, as those of older programs, or can't be read; a scan reports that.
-/// It is also empty if the database writes none, or has more than half as many files as RocksDB keeps open.
+/// Returns no tallies if a file lacks them (older releases) or can't be read, which a scan reports.
+/// Also returns none if the database writes none, or has more files than half of max_open_files.
 [[nodiscard]] Tallies ReadTallies(rocksdb::DB* db);
 
-/// Walks the stretches of all files in order, beside a scan of the database.
+/// Iterates over the segments of all files in key order, alongside a scan of the database.
 class TallyCursor {
  public:
   /// `tallies` must outlive this object. The scan begins at `from`.
   TallyCursor(const Tallies& tallies, std::string_view from);
 
-  /// The scan stands at `key`. Offers `take` the true tallies that follow each other from there on and
-  /// end before `bound`. Returns the last key that it has taken, if any.
+  /// Offers `take` the consecutive valid tallies that start at the scan's position `key` and end
+  /// before `bound`. Returns the last key of the tallies that `take` accepted, if any.
   [[nodiscard]] std::optional<std::string_view> Offer(std::string_view key, std::string_view bound,
                                                       const kv::TableView::Take& take);
 
@@ -46,16 +47,16 @@ class TallyCursor {
     std::string_view first;
     std::string_view last;
     kv::Tally tally;
-    Reader rest;  // Of its file.
+    Reader rest;  // The file's remaining segments.
 
     bool operator>(const Stretch& other) const { return first > other.first; }
   };
-  /// Queues the first stretch in `rest` that does not end before `from`.
+  /// Queues the first segment in `rest` that does not end before `from`.
   void Queue(Reader rest, std::string_view from);
   Stretch Pass();
 
-  std::priority_queue<Stretch, std::vector<Stretch>, std::greater<>> ahead_;  // One for each file.
-  std::string_view reach_;  // The greatest key of the stretches that were passed.
+  std::priority_queue<Stretch, std::vector<Stretch>, std::greater<>> ahead_;  // One per file.
+  std::string_view reach_;
 };
 
 }  // namespace cairn::storage
