@@ -90,7 +90,7 @@ struct CheckpointFile::Shared {
 
   std::string path;
   FileDescriptor file;
-  std::mutex mutex;  // Guards `damaged`.
+  std::mutex mutex;  // Guards `damaged_parts`.
   std::set<std::size_t> damaged;
 };
 
@@ -176,9 +176,8 @@ Status CheckpointFile::Verify(const CheckpointProgress& goes_on) const {
 Status CheckpointFile::ReplacePart(std::size_t part, std::string_view bytes) {
   CAIRN_RETURN_IF_ERROR(index()->Check(part, bytes));
   const Result<FileDescriptor> file = shared_->OpenForRepair();
-  Status status =
-      file.ok() ? WriteAt(file.value(), path(), bytes, index()->OffsetOf(part)) : file.status();
-  CAIRN_RETURN_IF_ERROR(status);
+  CAIRN_RETURN_IF_ERROR(file.status());
+  CAIRN_RETURN_IF_ERROR(WriteAt(file.value(), path(), bytes, index()->OffsetOf(part)));
   if (::fsync(file->get()) != 0) {
     return SystemError("sync", path(), errno);
   }
@@ -190,12 +189,10 @@ Status CheckpointFile::RewriteIndex() {
   const Result<FileDescriptor> file = shared_->OpenForRepair();
   CAIRN_RETURN_IF_ERROR(file.status());
   const checkpoint::Index& whole = *index();
-  Status status = WriteAt(file.value(), path(), checkpoint::kFileStart, 0);
-  status = status.ok() ? WriteAt(file.value(), path(), whole.bytes(), whole.offset()) : status;
-  status = status.ok() ? WriteAt(file.value(), path(), whole.FileEnd(),
-                                 whole.file_bytes() - checkpoint::kFileEndBytes)
-                       : status;
-  CAIRN_RETURN_IF_ERROR(status);
+  CAIRN_RETURN_IF_ERROR(WriteAt(file.value(), path(), checkpoint::kFileStart, 0));
+  CAIRN_RETURN_IF_ERROR(WriteAt(file.value(), path(), whole.bytes(), whole.offset()));
+  CAIRN_RETURN_IF_ERROR(WriteAt(file.value(), path(), whole.FileEnd(),
+                                whole.file_bytes() - checkpoint::kFileEndBytes));
   if (::ftruncate(file->get(), static_cast<off_t>(whole.file_bytes())) != 0) {
     return SystemError("cut", path(), errno);
   }

@@ -60,8 +60,8 @@ Status DeleteCheckpointsBelow(const std::string& directory, Slot slot) {
 }
 
 Status DeleteUnfinishedCheckpoints(const std::string& directory) {
-  const Status written = DeleteCheckpoints(directory, kWrittenCheckpointEnding, ~Slot{0});
-  return written.ok() ? DeleteCheckpoints(directory, kFetchedCheckpointEnding, ~Slot{0}) : written;
+  CAIRN_RETURN_IF_ERROR(DeleteCheckpoints(directory, kWrittenCheckpointEnding, ~Slot{0}));
+  return DeleteCheckpoints(directory, kFetchedCheckpointEnding, ~Slot{0});
 }
 
 }  // namespace cairn::storage

@@ -138,11 +138,10 @@ Result<std::shared_ptr<CheckpointFile>> NewCheckpoint::Finish(const CheckpointPr
     return Status::Integrity(path_ + " lacks " + std::to_string(missing_) + " of its " +
                              std::to_string(index_->parts()) + " parts.");
   }
-  Status status = Store(checkpoint::kFileStart, 0);
-  status = status.ok() ? Store(index_->bytes(), index_->offset()) : status;
-  status = status.ok() ? Store(index_->FileEnd(), index_->file_bytes() - checkpoint::kFileEndBytes)
-                       : status;
-  return status.ok() ? Publish(goes_on) : status;
+  CAIRN_RETURN_IF_ERROR(Store(checkpoint::kFileStart, 0));
+  CAIRN_RETURN_IF_ERROR(Store(index_->bytes(), index_->offset()));
+  CAIRN_RETURN_IF_ERROR(Store(index_->FileEnd(), index_->file_bytes() - checkpoint::kFileEndBytes));
+  return Publish(goes_on);
 }
 
 Result<std::shared_ptr<CheckpointFile>> NewCheckpoint::Publish(const CheckpointProgress& goes_on) {
@@ -150,14 +149,14 @@ Result<std::shared_ptr<CheckpointFile>> NewCheckpoint::Publish(const CheckpointP
     return SystemError("sync", path_, errno);
   }
   const Result<std::shared_ptr<CheckpointFile>> unnamed = CheckpointFile::Attach(path_, index_);
-  Status status = unnamed.ok() ? unnamed.value()->Verify(goes_on) : unnamed.status();
+  CAIRN_RETURN_IF_ERROR(unnamed.status());
+  CAIRN_RETURN_IF_ERROR(unnamed.value()->Verify(goes_on));
   const std::string path = CheckpointPath(directory_, index_->slot());
-  status = status.ok() ? MoveDurably(path_, path) : status;
-  CAIRN_RETURN_IF_ERROR(status);
+  CAIRN_RETURN_IF_ERROR(MoveDurably(path_, path));
   file_ = FileDescriptor();
   // An earlier run may have crashed between creating the folder and syncing its name.
-  status = SyncDirectory(directory_);
-  return status.ok() ? CheckpointFile::Attach(path, index_) : status;
+  CAIRN_RETURN_IF_ERROR(SyncDirectory(directory_));
+  return CheckpointFile::Attach(path, index_);
 }
 
 }  // namespace cairn::storage

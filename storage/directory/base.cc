@@ -24,9 +24,8 @@ Status OpenFileOfBase(const std::string& directory, const Ledger& ledger, BaseFi
     return Status::Integrity("the file " + CheckpointPath(directory, ledger.base()) +
                              ", which replaces the pruned blocks, is missing");
   }
-  Status status = file.ok() && verifies ? file.value()->Verify() : file.status();
-  status = status.ok() ? base->Set(file.value()) : status;
-  CAIRN_RETURN_IF_ERROR(status);
+  CAIRN_RETURN_IF_ERROR(file.ok() && verifies ? file.value()->Verify() : file.status());
+  CAIRN_RETURN_IF_ERROR(base->Set(file.value()));
   const Result<BlockPtr> own = ledger.Read(ledger.base());
   if (own.ok() && own.value()->hash != base->blocks().back()->hash) {
     return Status::Integrity("the file " + file.value()->path() +
@@ -48,11 +47,9 @@ Status OpenBase(const std::string& directory, Ledger* ledger, const std::shared_
 
 Status MoveBase(std::shared_ptr<CheckpointFile> file, Ledger* ledger, BaseFile* base) {
   const checkpoint::IndexPtr index = file->index();
-  Status status = base->Set(std::move(file));
-  if (status.ok()) {
-    ledger->MoveBase(index->slot(), index->digest());
-  }
-  return status;
+  CAIRN_RETURN_IF_ERROR(base->Set(std::move(file)));
+  ledger->MoveBase(index->slot(), index->digest());
+  return Status::Ok();
 }
 
 Status DeleteDerived(const std::string& directory, const std::string& name) {
@@ -95,11 +92,11 @@ Status LoadState(const std::string& directory, const CheckpointFile& base, State
 }
 
 Status TidyAroundBase(const std::string& directory, Slot base) {
-  Status status = DeleteUnfinishedCheckpoints(directory);
+  CAIRN_RETURN_IF_ERROR(DeleteUnfinishedCheckpoints(directory));
   for (const char* const name : {"/state", "/versions"}) {
-    status = status.ok() ? DeleteTree(AbsolutePath(directory) + name + kLoadingEnding) : status;
+    CAIRN_RETURN_IF_ERROR(DeleteTree(AbsolutePath(directory) + name + kLoadingEnding));
   }
-  return status.ok() && base > 0 ? DeleteCheckpointsBelow(directory, base) : status;
+  return base > 0 ? DeleteCheckpointsBelow(directory, base) : Status::Ok();
 }
 
 }  // namespace cairn::storage

@@ -111,10 +111,10 @@ Result<Slot> FinishWrongState(const std::string& directory, Slot base) {
   if (const Slot slot = LeadingSlot(mark.value()); slot > base) {
     return slot;
   }
-  Status status = DeleteDerived(directory, "versions");
-  status = status.ok() ? DeleteDerived(directory, "state") : status;
-  status = status.ok() ? DeleteDurably(WrongStateMarkOf(directory)) : status;
-  return status.ok() ? Result<Slot>(Slot{0}) : status;
+  CAIRN_RETURN_IF_ERROR(DeleteDerived(directory, "versions"));
+  CAIRN_RETURN_IF_ERROR(DeleteDerived(directory, "state"));
+  CAIRN_RETURN_IF_ERROR(DeleteDurably(WrongStateMarkOf(directory)));
+  return Slot{0};
 }
 
 Slot LastWrongCheckpoint(const std::string& directory) {

@@ -97,8 +97,8 @@ Result<chain::SignerSeed> SigningSeedOf(const DataDirectory& directory,
 }
 
 Status DeleteSigningSeed(const DataDirectory& directory) {
-  const Status first = DeleteDurably(directory.Sub(kKeyFiles[0]));
-  return first.ok() ? DeleteDurably(directory.Sub(kKeyFiles[1])) : first;
+  CAIRN_RETURN_IF_ERROR(DeleteDurably(directory.Sub(kKeyFiles[0])));
+  return DeleteDurably(directory.Sub(kKeyFiles[1]));
 }
 
 Status CheckSigningSeed(const DataDirectory& directory) {

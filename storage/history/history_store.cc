@@ -34,8 +34,8 @@ std::string HeadFileName(Slot size) {
 }  // namespace
 
 Status PutHead(const std::string& directory, Slot size, const std::string& note) {
-  const Status made = MakeDirectories(directory + "/history/heads");
-  return made.ok() ? ReplaceFile(directory + "/history/heads/" + HeadFileName(size), note) : made;
+  CAIRN_RETURN_IF_ERROR(MakeDirectories(directory + "/history/heads"));
+  return ReplaceFile(directory + "/history/heads/" + HeadFileName(size), note);
 }
 
 Status CopyHeads(const std::string& from, const std::string& to) {
@@ -43,14 +43,13 @@ Status CopyHeads(const std::string& from, const std::string& to) {
   if (!names.ok()) {
     return names.status().code() == Code::kNotFound ? Status::Ok() : names.status();
   }
-  Status status = MakeDirectories(to + "/history/heads");
+  CAIRN_RETURN_IF_ERROR(MakeDirectories(to + "/history/heads"));
   for (const std::string& name : names.value()) {
     const Result<std::string> note = ReadSmallFile(from + "/history/heads/" + name, kMaxHeadBytes);
-    status = !status.ok() ? status
-             : !note.ok() ? note.status()
-                          : ReplaceFile(to + "/history/heads/" + name, note.value());
+    CAIRN_RETURN_IF_ERROR(note.status());
+    CAIRN_RETURN_IF_ERROR(ReplaceFile(to + "/history/heads/" + name, note.value()));
   }
-  return status;
+  return Status::Ok();
 }
 
 Result<std::unique_ptr<HistoryStore>> HistoryStore::Open(const std::string& directory,
@@ -264,17 +263,16 @@ Status HistoryStore::CopyTiles(const CheckpointFile& base) {
     status = leave_ ? Status::Unavailable("the node stops") : status;
     return status.ok();
   });
-  status = status.ok() ? read : status;
+  CAIRN_RETURN_IF_ERROR(status);
+  CAIRN_RETURN_IF_ERROR(read);
   // Sync before resizing: after a power loss, zeros in place of the tiles would count as damage.
-  status = status.ok() ? SyncFiles(path_) : status;
-  status = status.ok() ? emptied->Lengthen(size) : status;
-  Result<HistoryFiles> copied = status.ok() ? HistoryFiles::Open(path_, size) : status;
-  if (copied.ok()) {
-    const std::lock_guard lock(mutex_);
-    files_ = std::move(copied).value();
-    return Status::Ok();
-  }
-  return copied.status();
+  CAIRN_RETURN_IF_ERROR(SyncFiles(path_));
+  CAIRN_RETURN_IF_ERROR(emptied->Lengthen(size));
+  Result<HistoryFiles> copied = HistoryFiles::Open(path_, size);
+  CAIRN_RETURN_IF_ERROR(copied.status());
+  const std::lock_guard lock(mutex_);
+  files_ = std::move(copied).value();
+  return Status::Ok();
 }
 
 bool HistoryStore::CatchUp() {
