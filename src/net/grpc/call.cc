@@ -11,10 +11,10 @@ namespace cairn::net::grpc {
 namespace {
 
 constexpr std::string_view kContentType = "application/grpc";
-// An empty message has five bytes in the stream, but many more in a receiver's queue.
+// Limits the count because an empty message takes 5 bytes of the window, but far more in a queue.
 constexpr std::size_t kMostHeld = 64;
 
-// Status codes of gRPC.
+// gRPC status codes.
 constexpr int kDeadlineExceeded = 4;
 constexpr int kResourceExhausted = 8;
 constexpr int kUnimplemented = 12;
@@ -104,7 +104,7 @@ void Call::Release(std::size_t bytes) {
   }
   exchange_->Release(bytes);
   if (held_-- == kMostHeld) {
-    loop_->Post([self = shared_from_this()] { self->Deliver(); });  // Other calls have their turn.
+    loop_->Post([self = shared_from_this()] { self->Deliver(); });  // Yields to other calls.
   }
 }
 

@@ -1,7 +1,7 @@
 #pragma once
-// How gRPC writes messages, texts and times into an HTTP/2 stream
-// (https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md). A message follows a byte that says
-// whether it is compressed, and its length in four bytes, the highest first.
+// gRPC's encoding of messages, status texts and timeouts in an HTTP/2 stream
+// (https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md). Each message has a prefix: one
+// byte that flags compression, and the length in four big-endian bytes.
 
 #include <cstddef>
 #include <optional>
@@ -14,16 +14,16 @@ namespace cairn::net::grpc {
 
 inline constexpr std::size_t kPrefixBytes = 5;
 
-/// What precedes a message of so many bytes.
+/// Returns the prefix for an uncompressed message of `bytes` bytes.
 [[nodiscard]] std::string Prefix(std::size_t bytes);
-/// The message with its prefix.
+/// Returns the message with its prefix.
 [[nodiscard]] std::string Frame(std::string_view message);
-/// A text as the value of the header `grpc-message`: printable ASCII, everything else as %XX.
+/// Encodes text for the `grpc-message` header: '%' and all but printable ASCII become %XX.
 [[nodiscard]] std::string EncodeText(std::string_view text);
-/// Parses the value of the header `grpc-timeout`, and rounds it up. Nothing: it is malformed.
+/// Parses a `grpc-timeout` header, rounding up. Returns nullopt if the value is malformed.
 [[nodiscard]] std::optional<Micros> ParseTimeout(std::string_view value);
 
-/// Finds the messages in the bytes of a stream.
+/// Splits the bytes of a stream into messages.
 class Reader {
  public:
   enum class Found { kNothing, kMessage, kCompressed, kTooLarge };
@@ -31,9 +31,9 @@ class Reader {
   explicit Reader(std::size_t most_message_bytes) : most_message_bytes_(most_message_bytes) {}
 
   void Add(std::string_view bytes) { bytes_ += bytes; }
-  /// Takes the next message. kNothing: more bytes must come. After a refusal the stream is of no use.
+  /// Extracts the next message. After kCompressed or kTooLarge the stream is unusable.
   Found Next(std::string* message);
-  /// Bytes that Next has not taken.
+  /// Returns the number of bytes that Next has not consumed.
   [[nodiscard]] std::size_t held() const { return bytes_.size() - taken_; }
 
  private:

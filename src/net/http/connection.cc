@@ -14,14 +14,14 @@
 namespace cairn::net::http {
 namespace {
 
-// The start of HTTP/2's preface (RFC 9113, section 3.4), in the clear and after ALPN.
+// The start of HTTP/2's preface (RFC 9113, section 3.4), both in plaintext and after ALPN.
 constexpr std::string_view kPreface = "PRI ";
-// What one connection may read and write before others have their turn.
+// These limits keep one connection from starving the others.
 constexpr int kReadsATurn = 16;
 constexpr int kWritesATurn = 4;
 constexpr std::size_t kWriteBytes = 64 * 1024;
 
-/// `count`: what a system call returned; `events`: what it must wait for if nothing moved.
+/// Converts the result of recv or send. `events` is what to wait for if the call would block.
 Moved MovedBy(ssize_t count, short events) {
   if (count > 0) {
     return {.bytes = static_cast<std::size_t>(count)};
@@ -84,7 +84,7 @@ void Connection::Read() {
     return Discard();
   }
   auto& buffer = shared_->in;
-  // From a client that reads nothing, nothing is read: it could ask for replies without end.
+  // Stops reading while output is stuck, or a client could request replies without limit.
   for (int i = 0; i < kReadsATurn && unsent_.empty() && protocol_->wants_bytes(); ++i) {
     const Moved moved =
         tls_ ? tls_->Read(buffer)
@@ -130,7 +130,7 @@ void Connection::Write(std::string_view bytes) {
         tls_ ? tls_->Write(bytes)
              : MovedBy(::send(socket_->fd(), bytes.data(), bytes.size(), MSG_NOSIGNAL), POLLOUT);
     if (moved.bytes == 0 && moved.waits_for != POLLOUT) {
-      return Close();  // also if TLS must read first: then its handshake is unfinished
+      return Close();  // also if TLS wants to read, which means an unfinished handshake
     }
     if (moved.bytes == 0) {
       break;
@@ -167,7 +167,7 @@ void Connection::Flush() {
   if (!unsent_.empty()) {
     Await(Watcher::For::kWrite, &Connection::Flush);
   } else if (has_more) {
-    Await(Watcher::For::kWrite, &Connection::Read);  // after the turns of the others
+    Await(Watcher::For::kWrite, &Connection::Read);  // yields to other connections
   } else if (protocol_->over()) {
     return Linger();
   } else if (client_ended_ || !protocol_->wants_bytes()) {
@@ -181,7 +181,7 @@ void Connection::Flush() {
 
 void Connection::Linger() {
   protocol_.reset();
-  tls_.reset();  // it writes a last time
+  tls_.reset();  // sends close_notify
   ::shutdown(socket_->fd(), SHUT_WR);
   lingers_until_ = Loop::now() + kLingerTime;
   Discard();

@@ -20,7 +20,7 @@ namespace beast = boost::beast;
 constexpr std::string_view kStatusLine = "HTTP/1.1 ";
 constexpr std::string_view kLineEnd = "\r\n";
 constexpr std::string_view kHeadEnd = "\r\n\r\n";
-// A client that has ended its sending may still wait for the reply: work goes on for this time.
+// A half-closed client may still wait for its reply, so the handler gets this long to finish.
 constexpr Micros kHalfClosedFor = 10 * kSecond;
 
 std::string_view ViewOf(beast::string_view text) { return {text.data(), text.size()}; }
@@ -31,12 +31,12 @@ void AppendFields(const Headers& fields, std::string* out) {
   }
 }
 
-/// Hands the parts of one request to its stream.
+/// Passes the parts of one request to its stream.
 class Parser final : public beast::http::basic_parser<true> {
  public:
   explicit Parser(Stream* stream) : stream_(stream) {
     header_limit(kMostHeadBytes);
-    body_limit(std::numeric_limits<std::uint64_t>::max());  // the stream has the limit
+    body_limit(std::numeric_limits<std::uint64_t>::max());  // the stream enforces the limit
   }
 
  private:
@@ -96,7 +96,7 @@ class Http1 final : public Protocol {
   void ReceiveEnd() override { ended_at_ = Loop::now(); }
 
   [[nodiscard]] bool wants_bytes() const override {
-    // Reading goes on while a handler works, because that shows when the client has gone.
+    // Keeps reading while the handler works, in order to notice a disconnect.
     return stream_ == nullptr || stream_->room() > 0 ||
            (stream_->has_body() && in_.size() < kMostHeadBytes && !client_->small_requests.full());
   }
@@ -147,7 +147,7 @@ class Http1 final : public Protocol {
     client_->wake();
   }
 
-  /// HTTP/1.x can announce the end only in a response.
+  /// HTTP/1.x can announce the close only in a response.
   void Dismiss() override { is_dismissed_ = true; }
 
  private:
@@ -226,7 +226,7 @@ class Http1 final : public Protocol {
     stream_->TakeHead(parser_->is_done());
   }
 
-  /// False: more bytes must come.
+  /// Returns false if more bytes are needed.
   bool ParseBody(std::string_view* rest) {
     beast::error_code error;
     const std::size_t used =
@@ -243,7 +243,7 @@ class Http1 final : public Protocol {
     return true;
   }
 
-  /// True: the request is over.
+  /// Returns true if the request is finished.
   bool ProduceReply(std::size_t enough, std::string* out) {
     Stream::Output& output = stream_->output();
     if (output.aborted || (ended_at_ != 0 && stream_->room() > 0)) {
@@ -259,7 +259,7 @@ class Http1 final : public Protocol {
     while (out->size() < enough && !stream_->unsent().empty()) {
       std::string_view piece = stream_->unsent().substr(0, enough);
       if (chunked_) {
-        // Some clients of a stream of lines take each chunk for one line.
+        // Ends the chunk at a line end, because some clients treat each chunk as one line.
         piece = piece.substr(0, piece.find_first_not_of('\n', piece.find('\n')));
         std::array<char, 16> size{};
         out->append(size.data(), std::to_chars(size.begin(), size.end(), piece.size(), 16).ptr);
@@ -276,9 +276,9 @@ class Http1 final : public Protocol {
       }
       return true;
     }
-    // A client that has closed its socket and one that has only ended its sending look the same
-    // until they get a byte, which the first answers with a reset. So the server sends what comes
-    // next in any case: the start of the status line, or a leading zero of a chunk's size.
+    // A closed client and a half-closed client look the same until they get a byte, which the
+    // closed client answers with a reset. So probe with bytes that are valid whatever follows: the
+    // start of the status line, or a leading zero of the next chunk's size.
     if (ended_at_ != 0 && !std::exchange(probed_, true)) {
       out->append(!output.began ? kStatusLine : chunked_ ? "0" : "");
     }
@@ -299,23 +299,23 @@ class Http1 final : public Protocol {
     AppendFields(reply.headers, out);
     out->append(chunked_ ? "Transfer-Encoding: chunked\r\n" : "");
     out->append(is_old && !last_ ? "Connection: keep-alive\r\n" : "");
-    // The server waits a little longer than it promises.
+    // The advertised timeout is a little shorter than the default idle timeout.
     out->append(last_ ? "Connection: close\r\n\r\n" : "Keep-Alive: timeout=25\r\n\r\n");
   }
 
   Client* const client_;
   std::string in_;
-  std::size_t parsed_ = 0;    // of `in_`
-  std::size_t searched_ = 0;  // of the rest, for the end of a head
+  std::size_t parsed_ = 0;
+  std::size_t searched_ = 0;  // unparsed bytes already searched for the end of a head
   Pool::Claim buffered_;
-  std::shared_ptr<Stream> stream_;  // null: between two requests
+  std::shared_ptr<Stream> stream_;  // null between requests
   std::unique_ptr<Parser> parser_;
-  Micros waits_since_;   // for the next head, or for its rest
-  Micros ended_at_ = 0;  // the client sends no more
+  Micros waits_since_;   // for the next head, or the rest of it
+  Micros ended_at_ = 0;  // when the client half-closed; 0 if it has not
   bool chunked_ = false;
   bool probed_ = false;
   bool is_dismissed_ = false;
-  bool last_ = false;  // no further request is read
+  bool last_ = false;
   bool over_ = false;
 };
 

@@ -1,5 +1,5 @@
 #pragma once
-// HTTP/1.0 and HTTP/1.1 (RFC 9112), parsed by Boost.Beast. Pipelined requests are served in turn.
+// HTTP/1.0 and HTTP/1.1 (RFC 9112), parsed by Boost.Beast. Pipelined requests are served in order.
 
 #include <memory>
 
@@ -8,7 +8,7 @@
 
 namespace cairn::net::http {
 
-/// The client must outlive the protocol.
+/// `client` must outlive the returned protocol.
 [[nodiscard]] std::unique_ptr<Protocol> NewHttp1(Client* client);
 
 }  // namespace cairn::net::http

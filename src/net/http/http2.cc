@@ -14,19 +14,19 @@ namespace cairn::net::http {
 namespace {
 
 constexpr std::uint32_t kStreamsOfOne = 1000;
-// The connection's window opens again as soon as bytes arrive, so no stream holds up another. The
-// windows of the streams bound the memory.
+// The connection's window reopens as soon as bytes arrive, so no stream blocks another. The
+// streams' windows bound the memory.
 constexpr std::int32_t kConnectionWindow = 4 << 20;
-// Clients written in Go send a ping with almost each request. Its answer goes out with the next
-// frames, which saves both sides a packet, but no later than this.
+// Go clients send a ping with almost every request. To save a packet, the ack goes out with the
+// next frames, or after this delay at the latest.
 constexpr Micros kPongWithin = 10'000;
 constexpr std::size_t kMostPings = 1000;
-// grpc-java waits at least twice as long before it doubts a silent connection. More pings could stall
-// Go's client, which stops reading while 50 of its answers are queued behind a slow body.
+// grpc-java waits at least twice as long before it probes a silent connection. More pings could
+// stall Go's client, which stops reading while 50 of its acks are queued behind a slow body.
 constexpr Micros kPingEvery = 5 * kSecond;
 
 nghttp2_nv FieldOf(std::string_view name, std::string_view value) {
-  // The library only reads them, and puts its copy of the name in lower case.
+  // nghttp2 only reads the bytes, and converts its own copy of the name to lower case.
   const auto bytes = [](std::string_view text) {
     return const_cast<std::uint8_t*>(reinterpret_cast<const std::uint8_t*>(text.data()));
   };
@@ -105,7 +105,7 @@ class Http2 final : public Protocol {
   }
 
   void CheckTimes(Micros now) override {
-    // An unfinished head holds up the whole connection.
+    // An unfinished head blocks the whole connection.
     if (head_since_ != 0 && now > head_since_ + client_->site->options.head_patience) {
       (void)nghttp2_session_terminate_session(session_, NGHTTP2_ENHANCE_YOUR_CALM);
       client_->wake();
@@ -113,7 +113,7 @@ class Http2 final : public Protocol {
       Drain();
     }
     // A gRPC client closes a silent connection, and its ping may be queued behind a slow body. Go's
-    // client takes any frame as a sign of life, but grpc-java ignores a WINDOW_UPDATE.
+    // client accepts any frame as proof of liveness, but grpc-java ignores WINDOW_UPDATE.
     if (const std::int32_t bytes = nghttp2_session_get_effective_recv_data_length(session_);
         bytes > 0) {
       (void)nghttp2_submit_window_update(session_, NGHTTP2_FLAG_NONE, 0, bytes);
@@ -135,7 +135,7 @@ class Http2 final : public Protocol {
 
   void DropUnread(Micros since, std::size_t keep) override {
     for (auto& [id, entry] : streams_) {
-      // A stream whose window is open only waits for its turn while the client reads others.
+      // A stream with an open window is not stalled while the client is reading other streams.
       if (entry.stream->IsUnreadSince(since) && client_->site->replies.used() > keep &&
           (progress_.at <= since ||
            nghttp2_session_get_stream_remote_window_size(session_, id) <= 0)) {
@@ -162,7 +162,7 @@ class Http2 final : public Protocol {
     Micros lingers_until = 0;
   };
 
-  /// A member function as a callback of the library, through which no exception may pass.
+  /// Calls a member function from an nghttp2 callback, which must not throw.
   template <auto kMember, typename Result, typename... Arguments>
   static Result Call(void* self, Arguments... arguments) {
     try {
@@ -286,8 +286,8 @@ class Http2 final : public Protocol {
     pong_timer_.Cancel();
   }
 
-  /// After the end of a reply, a client that still sends hears that nobody listens. curl 7.88 loses
-  /// the reply if that reset follows at once, so the rest of a whole body is dropped for a moment.
+  /// Resets the stream if the client is still sending after the reply has ended. curl 7.88 loses
+  /// the reply if the reset follows at once, so an unstreamed body is first discarded for a while.
   int OnSent(const nghttp2_frame* frame) {
     const Id id = frame->hd.stream_id;
     if (!IsLast(frame) || nghttp2_session_get_stream_remote_close(session_, id) != 0) {
@@ -316,7 +316,7 @@ class Http2 final : public Protocol {
     }
   }
 
-  /// Hands the stream's output to the library.
+  /// Passes the stream's output to nghttp2.
   void Submit(Id id) {
     Entry* const entry = Find(id);
     if (entry == nullptr || entry->reset) {
@@ -325,7 +325,7 @@ class Http2 final : public Protocol {
     entry->changed = false;
     Stream::Output& output = entry->stream->output();
     if (output.aborted) {
-      // After this code, etcd's clients open a watch again; after CANCEL they would give it up.
+      // After INTERNAL_ERROR etcd's clients reopen a watch; after CANCEL they would abandon it.
       (void)nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_INTERNAL_ERROR);
       entry->reset = true;
       return;
@@ -400,12 +400,12 @@ class Http2 final : public Protocol {
   nghttp2_session* session_ = nullptr;
   std::map<Id, Entry> streams_;
   std::vector<Id> changed_;
-  std::vector<nghttp2_nv> fields_;                  // kept for its memory
-  std::vector<std::array<std::uint8_t, 8>> pings_;  // without an answer
+  std::vector<nghttp2_nv> fields_;                  // reused to avoid allocations
+  std::vector<std::array<std::uint8_t, 8>> pings_;  // not yet acknowledged
   Loop::Timer pong_timer_;
   Micros next_ping_ = Loop::now() + kPingEvery;
   Progress progress_;
-  Micros head_since_;  // the preface or a head has begun; 0: neither
+  Micros head_since_;  // also set during the preface; 0 if neither is in progress
   bool drains_ = false;
   bool broken_ = false;
 };

@@ -1,5 +1,5 @@
 #pragma once
-// HTTP/2 (RFC 9113), framed by nghttp2. A fault of one stream ends that stream alone.
+// HTTP/2 (RFC 9113), framed by nghttp2. An error in one stream ends only that stream.
 
 #include <memory>
 
@@ -8,7 +8,7 @@
 
 namespace cairn::net::http {
 
-/// The client must outlive the protocol.
+/// `client` must outlive the returned protocol.
 [[nodiscard]] std::unique_ptr<Protocol> NewHttp2(Client* client);
 
 }  // namespace cairn::net::http

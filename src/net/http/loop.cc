@@ -25,18 +25,18 @@ namespace {
 
 namespace asio = boost::asio;
 
-// While deferred jobs keep deferring others, so many rounds of them alternate with so many events.
+// If deferred jobs keep deferring others, these limits alternate them with I/O events.
 constexpr int kDeferredRounds = 4;
 constexpr int kEventsBetweenRounds = 64;
 
 void RunJob(const Loop::Job& job) {
   try {
     job();
-  } catch (const std::exception&) {  // there is no memory for this job; the others go on
+  } catch (const std::exception&) {  // Out of memory: drops this job, and the others continue.
   }
 }
 
-/// Loop::now() as a clock for Asio. Unlike steady_clock, it advances while the machine is suspended.
+/// Loop::now() as an Asio clock. Unlike steady_clock, it advances while the machine is suspended.
 struct LoopClock {
   using duration = std::chrono::microseconds;
   using time_point = std::chrono::time_point<LoopClock, duration>;
@@ -81,7 +81,7 @@ struct Loop::State {
     }
   }
 
-  /// Every handler of Asio runs its job through this function, so that Stop can empty Asio's queue.
+  /// Every Asio handler runs its job through this function, so that Stop can empty Asio's queue.
   void RunUnlessStopped(const Job& job) const {
     if (!stopped) {
       RunJob(job);
@@ -130,7 +130,7 @@ void Loop::Stop() {
   }
   state_->context.restart();
   state_->context.poll();
-  // What a job owns may defer other jobs while it is destroyed.
+  // Destroying a job may defer further jobs.
   while (!state_->deferred.empty()) {
     (void)std::exchange(state_->deferred, {});
   }
@@ -142,7 +142,7 @@ Loop::Timer Loop::After(Micros delay, Job job) {
   handle.state_ = std::make_shared<Timer::State>(&state_->context);
   handle.state_->job = std::move(job);
   handle.state_->timer.expires_after(LoopClock::duration(std::min(delay, kLongest)));
-  // Asio also calls the handler of a cancelled timer, and reports no error if it had already expired.
+  // Asio also calls a cancelled timer's handler, without an error if the timer had already expired.
   handle.state_->timer.async_wait(
       [loop = state_.get(), weak = std::weak_ptr(handle.state_)](const boost::system::error_code&) {
         if (const auto state = weak.lock()) {

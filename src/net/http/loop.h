@@ -1,5 +1,6 @@
 #pragma once
-// A thread that serves sockets, timers and posted jobs, one at a time. Nothing on it may wait.
+// An event loop with its own thread, which handles sockets, timers and posted jobs one at a time.
+// Jobs must not block.
 
 #include <functional>
 #include <memory>
@@ -12,7 +13,7 @@ class Loop {
  public:
   using Job = std::function<void()>;
 
-  /// Owns its job, and cancels it when it is destroyed or assigned to. It must not outlive the loop.
+  /// Owns a scheduled job, and cancels it on destruction or assignment. Must not outlive the loop.
   class Timer {
    public:
     Timer() = default;
@@ -32,23 +33,22 @@ class Loop {
   Loop(const Loop&) = delete;
   Loop& operator=(const Loop&) = delete;
 
-  // For any thread.
-  /// Runs the job on the loop's thread, in the order of posting.
+  /// Runs the job on the loop's thread, in posting order. Thread-safe.
   void Post(Job job);
 
-  // For other threads than the loop's.
+  // These two must not be called on the loop's thread.
   /// Posts the job and waits until it has run. Requires: the loop has not stopped.
   void Call(const Job& job);
-  /// Ends the thread, and drops the posted and deferred jobs. Stop the loop's servers first. Afterwards
-  /// the caller may destroy what belonged to the thread, timers included.
+  /// Joins the thread and drops the posted and deferred jobs. Stop the loop's servers first.
+  /// Afterwards the caller may destroy the objects that the thread used, including timers.
   void Stop();
 
-  // For the loop's thread.
+  // These two must be called on the loop's thread.
   /// Runs the job after `delay`. The job may destroy its own timer.
   [[nodiscard]] Timer After(Micros delay, Job job);
-  /// Runs the job at the end of this turn. Unlike Post, it takes no lock and no poll of the sockets.
+  /// Runs the job at the end of this turn. Unlike Post, it needs no lock and no socket poll.
   void Defer(Job job);
-  /// The monotonic clock.
+  /// Returns the monotonic time. Thread-safe.
   [[nodiscard]] static Micros now();
 
  private:
@@ -57,7 +57,7 @@ class Loop {
   std::unique_ptr<State> state_;
 };
 
-/// Owns a non-blocking descriptor, and tells the loop's thread when it is ready.
+/// Owns a non-blocking descriptor, and runs a job on the loop's thread when it becomes ready.
 class Watcher {
  public:
   enum class For { kRead, kWrite, kError };
@@ -67,7 +67,7 @@ class Watcher {
   Watcher(const Watcher&) = delete;
   Watcher& operator=(const Watcher&) = delete;
 
-  /// Runs the job once, unless this object is destroyed first. No effect if a job waits for the same.
+  /// Runs the job once on `event`, unless destroyed first. No effect if a job awaits that event.
   void Wait(For what, Loop::Job job);
   [[nodiscard]] int fd() const { return fd_; }
 

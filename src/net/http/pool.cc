@@ -11,7 +11,7 @@ bool Pool::Share::full() const {
 }
 
 bool Pool::Share::is_in_the_way() const {
-  const std::size_t largest = pool->limit_ / 4;  // of a demand: see Grant
+  const std::size_t largest = pool->limit_ / 4;  // the cap on a reservation in Grant
   return used > 0 && pool->used_ + largest > pool->limit_ &&
          std::ranges::any_of(pool->waiters_,
                              [this](const auto& waiter) { return waiter.claim->share_ != this; });
@@ -57,10 +57,10 @@ void Pool::Grant() {
   grants_soon_ = false;
   for (auto one = waiters_.begin(); one != waiters_.end();) {
     Claim* const claim = one->claim;
-    // A demand beyond this would never fit.
+    // Without this cap, a large reservation would never fit.
     const std::size_t bytes = std::min(one->bytes, limit_ / 4);
     if (claim->share_->used + bytes > limit_ / 2) {
-      ++one;  // it waits for its own connection, and holds up no other
+      ++one;  // It waits for its own connection, and must not block others.
       continue;
     }
     if (used_ + bytes > limit_) {

@@ -1,5 +1,6 @@
 #pragma once
-// Bytes of memory that all connections of a server share. One connection may reserve half of them.
+// Accounts for the memory that all connections of a server share, and queues reservations until
+// they fit. It allocates nothing. One connection may reserve at most half of the limit.
 
 #include <cstddef>
 #include <list>
@@ -11,18 +12,18 @@ namespace cairn::net::http {
 
 class Pool {
  public:
-  /// What one connection uses. It must outlive its claims.
+  /// The usage of one connection. It must outlive its claims.
   struct Share {
     Pool* pool = nullptr;
     std::size_t used = 0;
 
-    /// Whether this connection must take no more. A few bytes are always its own.
+    /// Returns whether the connection must not take more. Its first 4 KiB are always allowed.
     [[nodiscard]] bool full() const;
-    /// Whether another connection may be waiting for what this one uses.
+    /// Returns whether another connection may be waiting for memory that this connection uses.
     [[nodiscard]] bool is_in_the_way() const;
   };
 
-  /// What one holder uses.
+  /// The usage of one buffer or reservation. Destroying a claim releases its bytes.
   class Claim {
    public:
     explicit Claim(Share* share) : share_(share) {}
@@ -30,13 +31,13 @@ class Pool {
     Claim(const Claim&) = delete;
     Claim& operator=(const Claim&) = delete;
 
-    /// The holder now uses so many bytes, whether or not there is room.
+    /// Sets the usage, even if that exceeds the limit.
     void Set(std::size_t bytes);
-    /// Adds so many bytes once there is room, in the order of asking, and then calls `granted`. That
-    /// happens at the end of a turn; `granted` must not change a claim.
+    /// Adds `bytes` to the usage once they fit, first come first served, and then calls
+    /// `on_granted` at the end of a turn. The callback must not change any claim.
     void Await(std::size_t bytes, Loop::Job granted);
     void StopWaiting();
-    /// Gives everything back. After this the share may be destroyed.
+    /// Releases all bytes and stops waiting. Afterwards the share may be destroyed.
     void Drop();
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
     [[nodiscard]] bool waits() const { return place_.has_value(); }
@@ -53,7 +54,7 @@ class Pool {
     std::optional<std::list<Waiter>::iterator> place_;
   };
 
-  /// It must outlive the jobs that it defers.
+  /// The budget must outlive the jobs that it defers on `loop`.
   Pool(Loop* loop, std::size_t limit) : loop_(loop), limit_(limit) {}
 
   [[nodiscard]] std::size_t used() const { return used_; }

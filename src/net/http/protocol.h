@@ -1,5 +1,6 @@
 #pragma once
-// One version of HTTP on one connection: bytes in, bytes out. It knows no socket.
+// The interface of one HTTP version on one connection. A protocol consumes and produces bytes, and
+// never touches the socket.
 
 #include <cstddef>
 #include <string>
@@ -9,7 +10,7 @@
 
 namespace cairn::net::http {
 
-/// For so long, and up to so many bytes, the server drops what a client sends after its last reply.
+/// Limits on the time and bytes for which the server discards input after its last reply.
 inline constexpr Micros kLingerTime = 2 * kSecond;
 inline constexpr std::size_t kMostDiscarded = std::size_t{16} << 20;
 
@@ -21,21 +22,21 @@ class Protocol {
   Protocol& operator=(const Protocol&) = delete;
 
   virtual void Receive(std::string_view bytes) = 0;
-  /// The client sends no more.
+  /// Reports that the client sends no more bytes.
   virtual void ReceiveEnd() = 0;
   [[nodiscard]] virtual bool wants_bytes() const = 0;
-  /// Appends bytes for the client until there are none, or `out` has about `enough`.
+  /// Appends output until none is left or `out` holds about `target_bytes`.
   virtual void Produce(std::size_t enough, std::string* out) = 0;
-  /// Whether the connection ends after what was produced.
+  /// Returns whether the connection should close once the produced bytes are sent.
   [[nodiscard]] virtual bool over() const = 0;
-  /// Ends what has waited too long for the client's bytes.
+  /// Ends the requests, or the connection, whose input is overdue.
   virtual void CheckTimes(Micros now) = 0;
-  /// Breaks off the replies that have been unread since that time, while the replies of all
-  /// connections take more than `keep` bytes.
+  /// Aborts the replies that the client has not read since `since`, for as long as the replies of
+  /// all connections use more than `keep_bytes`.
   virtual void DropUnread(Micros since, std::size_t keep) = 0;
-  /// Takes no new request, and ends after the open ones.
+  /// Accepts no new request, and finishes once the open requests have ended.
   virtual void Drain() = 0;
-  /// Like Drain, but a request that may be under way is served or can be repeated safely.
+  /// Like Drain, but a request that is already in flight is either served or safe to retry.
   virtual void Dismiss() { Drain(); }
 };
 

@@ -23,14 +23,14 @@ bool IsToken(std::string_view text) {
   });
 }
 
-/// Removes a lower-case prefix, which the text may have in any case.
+/// Removes the lower-case `prefix` from `text`, ignoring case. Returns whether it was present.
 bool Strip(std::string_view prefix, std::string_view* text) {
   const bool found = text::Lower(text->substr(0, prefix.size())) == prefix;
   text->remove_prefix(found ? prefix.size() : 0);
   return found;
 }
 
-// Nothing if a % is not followed by two hexadecimal digits. In a query, a + is a space.
+// Returns nullopt if a % is not followed by two hexadecimal digits. In a query, + is a space.
 std::optional<std::string> Decode(std::string_view text, bool in_query) {
   std::string decoded;
   decoded.reserve(text.size());
@@ -57,7 +57,7 @@ std::size_t CountParameters(std::string_view target) {
          (query.empty() || query.ends_with('&') ? 0 : 1);
 }
 
-// False if it can't be decoded.
+// Returns false if the target has an invalid percent escape.
 bool ReadPathAndQuery(std::string_view target, Request* request) {
   const std::size_t end = std::min(target.find('?'), target.size());
   std::optional<std::string> path = Decode(end == 0 ? "/" : target.substr(0, end), false);
@@ -74,7 +74,7 @@ bool ReadPathAndQuery(std::string_view target, Request* request) {
     if (!name || !value) {
       return false;
     }
-    // Only the first value of a name is read. The second one shows that the name is repeated.
+    // Callers read only the first value. The second is kept to show that the name is repeated.
     if (request->parameters.count(*name) < 2) {
       request->parameters.emplace(*name, *value);
     }
@@ -138,7 +138,7 @@ void RequestHead::AddField(const std::string& name, std::string_view value) {
   } else if (key == "origin" && request.Header(key)) {
     Refuse(400, "a request has one Origin at most");
   } else if (key == "authorization") {
-    (void)Strip("bearer ", &value);  // clients of etcd leave it out
+    (void)Strip("bearer ", &value);  // etcd's clients omit the scheme
     request.token = value.substr(std::min(value.find_first_not_of(' '), value.size()));
   } else if (key == "transfer-encoding") {
     if (request.version != 11) {
@@ -192,7 +192,7 @@ void RequestHead::ReadTarget() {
   if (!has_form || !std::ranges::all_of(whole, IsPrintable)) {
     Refuse(400, "a request names a path that begins with /");
   } else if (request.version == 20 && CountParameters(target) > kMostFields) {
-    // Header compression repeats a long target for one byte. Over HTTP/1.x the client sends it all.
+    // Header compression can repeat a long target for one byte, whereas HTTP/1.x must resend it.
     Refuse(400, "over HTTP/2 a query has 100 parameters at most");
   } else if (!ReadPathAndQuery(target, &request)) {
     Refuse(400, "a % in a path is followed by two hexadecimal digits: write %25");

@@ -1,7 +1,6 @@
 #pragma once
-// Collects and checks the head of a request, for both versions of HTTP. What two programs could read
-// in two ways is refused, because that is how requests are smuggled past a proxy (RFC 9112, section
-// 11.2).
+// Collects and validates the head of a request, for both HTTP versions. Ambiguous input is refused,
+// because it allows request smuggling past a proxy (RFC 9112, section 11.2).
 
 #include <cstddef>
 #include <optional>
@@ -17,19 +16,19 @@ inline constexpr char kHeadTooLarge[] = "the head of a request has 16 KiB at mos
 
 class RequestHead {
  public:
-  /// Takes a field. HTTP/1.x gives its method and target as HTTP/2 does, as :method and :path.
+  /// Adds a field. HTTP/1.x passes its method and target as :method and :path, like HTTP/2.
   void Add(std::string_view name, std::string_view value);
-  /// Checks the head as a whole, and decodes its target.
+  /// Validates the complete head, and decodes its target.
   void Finish();
-  /// The first refusal stands.
+  /// Marks the request as refused, unless it already is.
   void Refuse(int status, const char* text);
 
   Request request;
-  int refusal = 0;  ///< An HTTP status; 0: the head is in order.
+  int refusal = 0;  ///< An HTTP status; 0 if the request is not refused.
   const char* why = "";
   std::size_t bytes = 0;
-  std::optional<std::size_t> length;  ///< Of the body, if the client has stated it.
-  bool wants_continue = false;        ///< The client sends the body when it is asked for it.
+  std::optional<std::size_t> length;  ///< Empty if the client stated none.
+  bool wants_continue = false;        ///< The client sent `Expect: 100-continue`.
 
  private:
   void AddPseudoField(std::string_view name, std::string_view value);

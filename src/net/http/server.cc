@@ -21,14 +21,14 @@ namespace cairn::net::http {
 namespace {
 
 constexpr Micros kListenAgain = 5 * kSecond;
-// While the process has no descriptor left. The connections stay in the kernel's queue.
+// Applies while the process is out of descriptors. Connections wait in the kernel's queue.
 constexpr Micros kAcceptAgain = 100'000;
 constexpr int kAcceptsATurn = 16;
-// Connections beyond the limit that are kept for a moment, to tell them so.
+// Connections over the limit are kept briefly, so that they can get a 503 or GOAWAY.
 constexpr std::size_t kMostSurplus = 8;
-// For open exchanges and GOAWAY when the server stops.
+// The time that a stopping server allows for open exchanges and GOAWAY.
 constexpr Micros kStopTime = 250'000;
-// The patience with an unread reply is so many times shorter while others wait for its memory.
+// Shortens the timeout of an unread reply while other connections wait for its memory.
 constexpr Micros kHasteUnderPressure = 15;
 
 }  // namespace
@@ -77,7 +77,7 @@ class Server::Listener {
       return;
     }
     if (started_ && socket_) {
-      Accept();  // The close would reset the connections that wait in the kernel's queue.
+      Accept();  // Closing the port would reset the connections in the kernel's queue.
     }
     listening = false;
     socket_.reset();
@@ -126,7 +126,7 @@ class Server::Listener {
         Admit(fd);
         continue;
       }
-      // Only the first attempt is sure to have a client behind it.
+      // Only the first attempt is certain to have a waiting client.
       const bool lacks = errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM;
       if (lacks && i == 0 && !MakeRoom()) {
         return;
@@ -140,7 +140,7 @@ class Server::Listener {
   void Admit(int fd) {
     const TlsIdentity identity = options().tls ? options().tls() : nullptr;
     if (options().tls && identity == nullptr) {
-      ::close(fd);  // never in the clear instead
+      ::close(fd);  // never falls back to plaintext
       return;
     }
     const bool is_surplus = open_.size() - surplus_ >= options().most_connections && !MakeRoom();
@@ -162,7 +162,7 @@ class Server::Listener {
     }
   }
 
-  /// Closes the connection whose client has kept the server waiting for longest. False: none does.
+  /// Closes the connection that has been idle longest. Returns false if none is idle.
   bool MakeRoom() {
     Connection* oldest = nullptr;
     for (const auto& [connection, owner] : open_) {
@@ -192,7 +192,7 @@ class Server::Listener {
     CloseConnections();
     sweep_.Cancel();
     retry_.Cancel();
-    loop()->Defer(std::move(done));  // after the handlers have heard of it
+    loop()->Defer(std::move(done));  // after the handlers' OnCancel callbacks
   }
 
   /// The action may close its connection.
@@ -226,7 +226,7 @@ class Server::Listener {
     });
   }
 
-  /// Keeps the unread replies within their limit. Those that have been unread for longest go first.
+  /// Keeps unread replies within their memory limit, by aborting the longest unread first.
   void Shed() {
     const std::size_t most = options().most_reply_bytes;
     if (site_.replies.used() <= most || std::exchange(sheds_, true)) {
@@ -248,17 +248,17 @@ class Server::Listener {
   Site site_;
   WarnLimiter refusals_{site_.options.warn};
   Connection::Shared shared_;
-  std::mutex mutex_;  // for outage_
+  std::mutex mutex_;  // guards listen_error_
   std::string outage_;
   std::optional<Watcher> socket_;
   std::map<Connection*, std::shared_ptr<Connection>> open_;
-  std::atomic<std::size_t> count_ = 0;  // of those
-  std::size_t surplus_ = 0;             // among those
+  std::atomic<std::size_t> count_ = 0;
+  std::size_t surplus_ = 0;
   std::atomic<Micros> drains_until_ = 0;
   bool started_ = false;
   bool sheds_ = false;
   Loop::Job stopped_;
-  Loop::Timer retry_;  // to listen, to accept, or to end a stop
+  Loop::Timer retry_;  // retries listen or accept, or finishes Stop
   Loop::Timer sweep_;
 };
 

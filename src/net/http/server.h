@@ -1,10 +1,10 @@
 #pragma once
-// An HTTP/1.x and HTTP/2 server on a loop, in the clear or under TLS. Both versions have the same
-// bounds on what a client can cost: connections, streams, time and memory.
+// An HTTP/1.x and HTTP/2 server on a Loop, with or without TLS. Both versions have the same limits
+// on what a client can consume: connections, streams, time and memory.
 //
-// A connection beyond the limit replaces the one whose client has kept the server waiting for
-// longest; if there is none, it is refused. If the port is taken, the server says so once and tries
-// again every few seconds, because a node's vote is worth more than its page.
+// At the connection limit, a new connection replaces the one that has been idle longest, or is
+// refused if none is idle. If the port is taken, the server logs that once and retries every few
+// seconds, because a node must keep voting even without its HTTP port.
 
 #include <cstdint>
 #include <memory>
@@ -16,33 +16,33 @@
 
 namespace cairn::net::http {
 
-/// All functions are for other threads than the loop's.
+/// Unless marked as thread-safe, methods must not be called on the loop's thread.
 class Server {
  public:
-  /// Listens when this returns, unless the port is taken. The loop must outlive the server.
+  /// Is listening on return, unless the port is taken. `loop` must outlive the server.
   Server(Loop* loop, ServerOptions options);
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  /// Begins to serve, unless it does already.
+  /// Starts accepting connections. No effect if the server has already started.
   void Start();
   /// Closes all connections at once, and keeps listening.
   void CloseConnections();
-  /// Closes the port, and tells clients to go: by GOAWAY, or in the next response. Exchanges go on.
+  /// Closes the port and asks clients to leave, by GOAWAY or in the next reply. Exchanges continue.
   void Drain();
-  /// Drains, and gives open exchanges a moment from then on to end. Then it ends the rest
-  /// (Exchange::OnGone) and closes all connections. No callback runs after it returns.
+  /// Drains, and gives open exchanges until 250 ms after the drain began. Then cancels the rest
+  /// (Exchange::OnCancel) and closes all connections. No callback runs after this returns.
   void Stop();
 
-  // These are for any thread.
+  // These are thread-safe.
   [[nodiscard]] bool listening() const;
   /// Returns why the port could not be opened yet, or "".
   [[nodiscard]] std::string outage() const;
-  /// Whether that moment lasts, and connections are open.
+  /// Returns whether connections are still open within the 250 ms after Drain.
   [[nodiscard]] bool draining() const;
   [[nodiscard]] Traffic traffic() const;
-  /// Connections that got no service because there were too many.
+  /// Returns the number of connections that were refused at the connection limit.
   [[nodiscard]] std::uint64_t refused() const;
 
  private:

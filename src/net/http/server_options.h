@@ -1,5 +1,5 @@
 #pragma once
-// Where an HTTP server listens, who answers its requests, and its limits.
+// The settings of an HTTP server: its address, its handlers and its limits.
 
 #include <cstddef>
 #include <cstdint>
@@ -16,37 +16,38 @@ namespace cairn::net::http {
 struct ServerOptions {
   std::string host = {};
   std::uint16_t port = 0;
-  /// Takes a request with its whole body, or with its head if the body is streamed. It may keep the
-  /// exchange and answer later. If it throws, the client gets a 500.
+  /// Handles a request once its body is complete, or once its head is complete if the body is
+  /// streamed. May keep the exchange and reply later. If it throws, the client gets a 500.
   std::function<void(const ExchangePtr&)> serve = nullptr;
-  /// Whether the body of this HTTP/2 request is streamed, as for gRPC. Null: none is. The server adds
-  /// no header but the content type to the replies to such requests.
+  /// Returns whether to stream the body of this HTTP/2 request, as for gRPC; null means never. The
+  /// server adds only the content type to the headers of the reply to such a request.
   std::function<bool(const Request&)> streams = nullptr;
-  /// The reply to a request that the server refuses before any work: 400, 408, 413, 415, 417, 431,
-  /// 501, 503 or 505. The request holds what was understood. Null: `why` as plain text.
+  /// Builds the reply to a request that the server itself refuses (400, 408, 413, 415, 417, 431,
+  /// 501, 503 or 505). The request may be partial. If null, the reply is `reason` as plain text.
   std::function<Reply(const Request&, int status, const std::string& why)> refusal = nullptr;
-  /// Writes a line to the log, from any thread.
+  /// Logs a line. Must be thread-safe.
   std::function<void(const std::string&)> warn = nullptr;
-  /// Null: in the clear. While it returns no identity, connections are closed at once. When the identity
-  /// changes, the clients of authorities that it lacks get no more bytes.
+  /// Null means plaintext. While the source returns null, new connections are closed at once. When
+  /// the identity changes, clients whose authority it no longer lists get no more bytes.
   TlsSource tls = nullptr;
   std::string setting = "http_port";  ///< The name of the port in the cluster file.
   std::string service = "HTTP";       ///< What the port serves, for the log.
   bool waits_for_start = false;  ///< Connections wait in the kernel's queue until Start is called.
-  bool checks_users =
-      false;  ///< Calls CheckLocalUser for each connection, and sets Request::denial.
+  /// Calls CheckLocalUser for each connection, and sets Request::denial.
+  bool checks_users = false;
 
   std::size_t most_connections = 10'000;
-  std::size_t most_streams = 20'000;  ///< Open exchanges; one HTTP/2 connection has a quarter.
-  /// Of one body: a value, with room for what may stand around it.
+  std::size_t most_streams = 20'000;  ///< Open HTTP/2 streams; a connection may use a quarter.
+  /// The limit for one request body: the largest value plus its envelope.
   std::size_t most_body_bytes = kMaxValueBytes + 16 * 1024;
-  /// Of all requests. Large bodies wait while they fill half of it; beyond it a request gets a 503.
+  /// The limit for all requests. Half is for large bodies, which wait until they fit. The rest is
+  /// for heads and small bodies, which get a 503 if they don't fit.
   std::size_t most_request_bytes = std::size_t{64} << 20;
-  /// Of all unread replies. Exchange::WhenRoom waits while half of it is in use; beyond it the server
-  /// breaks off the replies that have been unread for longest.
+  /// The limit for all unread replies. Exchange::WhenWritable waits while half of it is in use.
+  /// Above the limit, the server aborts the replies that have been unread longest.
   std::size_t most_reply_bytes = std::size_t{96} << 20;
-  Micros head_patience = 10 * kSecond;  ///< For the rest of a head, once it has begun.
-  /// For the next 16 KiB of a body, for the next request over HTTP/1.x, and for a client that reads nothing.
+  Micros head_patience = 10 * kSecond;  ///< For the rest of a head that has begun.
+  /// Applies to each 16 KiB of a body or reply, and to the wait for the next HTTP/1.x request.
   Micros patience = 30 * kSecond;
 };
 

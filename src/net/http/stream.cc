@@ -9,7 +9,7 @@
 namespace cairn::net::http {
 namespace {
 
-// A handler may write more while less than this is unsent.
+// A stream is writable while fewer bytes than this are unsent.
 constexpr std::size_t kRoomBytes = 64 * 1024;
 constexpr char kBodyTooLarge[] = "a value has 1,552 KiB at most; nothing was read or changed";
 
@@ -144,7 +144,7 @@ void Stream::TakeBody(std::string_view piece, bool last) {
       Serve();
     }
   } else if (auto take = std::exchange(callbacks_.take, nullptr)) {
-    Guard([&] { take(piece, last); });  // it may close the exchange, which drops the callbacks
+    Guard([&] { take(piece, last); });  // may close the exchange and drop the callbacks
     if (open() && !last && !callbacks_.take) {
       callbacks_.take = std::move(take);
     }
@@ -158,7 +158,7 @@ bool Stream::Account() {
     large_.StopWaiting();
     large_.Set(input_.complete ? std::min(large_.bytes(), input_.held) : 0);
   } else if (large_.bytes() == 0 && !large_.waits()) {
-    // One byte more shows that a body of unknown length is too large.
+    // The extra byte lets the server detect that a body of unknown length is too large.
     large_.Await(input_.streamed ? most : head_.length.value_or(most) + 1, [this] {
       input_.awaited_since = Loop::now();
       changed_();
@@ -218,7 +218,7 @@ void Stream::Refuse(int status, const std::string& why) {
   const auto& refusal = client_->site->options.refusal;
   output_.refused = true;
   Close(true);
-  // The request is not counted any more, so only what the reply needs of it may stay.
+  // The request's memory is no longer charged, so keep only the fields that the reply needs.
   const Request refused = std::exchange(
       head_.request,
       {.method = request().method == "HEAD" ? "HEAD" : "", .version = request().version});
@@ -347,7 +347,7 @@ void Stream::Close(bool tell) {
   large_.StopWaiting();
   reserved_.Drop();
   if (callbacks_.gone || callbacks_.take || callbacks_.room) {
-    // They may own the caller, so they are destroyed later, too.
+    // The callbacks may own the caller, so their destruction is deferred too.
     client_->site->loop->Defer([dropped = std::exchange(callbacks_, {}), tell] {
       if (tell && dropped.gone) {
         dropped.gone();
@@ -386,7 +386,7 @@ void Stream::OfferRoom() {
   if (room_ != Room::kWaitsForClient || !HasRoom()) {
     return;
   }
-  if (sent_ >= kRoomBytes) {  // what was sent of a large piece must not stand in the way
+  if (sent_ >= kRoomBytes) {  // Frees the sent prefix, which could block the reservation.
     bytes_ = std::string(unsent());
     sent_ = 0;
     unread_.Set(bytes_.size());

@@ -1,7 +1,7 @@
 #pragma once
-// An exchange as the server keeps it. Everything that both versions of HTTP have in common is here:
-// the bounds on bytes and time, the refusals and the headers of a reply. A protocol only turns bytes
-// into calls of a stream, and the stream's output into bytes.
+// The server's implementation of Exchange. It holds the logic that both HTTP versions share: memory
+// limits, timeouts, refusals and reply headers. A Protocol only parses input into calls on a
+// stream, and serializes the stream's output.
 
 #include <cstddef>
 #include <cstdint>
@@ -18,11 +18,11 @@
 
 namespace cairn::net::http {
 
-/// A client may send so many bytes of a body before the server has reserved memory for it.
+/// The bytes of a body that a client may send before the server has reserved memory for it.
 inline constexpr std::size_t kSmallBodyBytes = 32 * 1024;
 inline constexpr char kNoRoom[] = "too many large requests: try again in a moment";
 
-/// What all connections of a server share.
+/// The state that all connections of a server share.
 struct Site {
   Site(Loop* its_loop, ServerOptions its_options);
 
@@ -34,23 +34,23 @@ struct Site {
   std::size_t streams = 0;
 };
 
-/// What all streams of a connection share.
+/// The state that all streams of a connection share.
 struct Client {
   Client(Site* its_site, std::function<void()> its_wake);
 
   Site* const site;
-  const std::function<void()> wake;  ///< Asks for a call of Protocol::Produce in this turn.
+  const std::function<void()> wake;  ///< Schedules Protocol::Produce for this turn.
   Pool::Share small_requests;
   Pool::Share large_requests;
   Pool::Share replies;
-  std::size_t working = 0;           ///< Streams that a handler has not finished.
-  Micros idle_since;                 ///< When the last of those ended.
-  bool is_surplus = false;           ///< There are too many connections: its requests are refused.
+  std::size_t working = 0;           ///< Streams whose handler has not finished.
+  Micros idle_since;                 ///< When the last active stream ended.
+  bool is_surplus = false;           ///< Over the connection limit: requests are refused.
   std::shared_ptr<const Peer> peer;  ///< As in Request.
   std::string denial;                ///< As in Request.
 };
 
-/// When a client last read or sent a fair amount, so that a trickle counts as nothing.
+/// Records when a client last completed 16 KiB of a transfer, so that a trickle does not count.
 struct Progress {
   void Add(std::size_t more);
 
@@ -60,46 +60,46 @@ struct Progress {
 
 class Stream final : public Exchange, public std::enable_shared_from_this<Stream> {
  public:
-  /// What the protocol has to send.
+  /// The output that the protocol has to send.
   struct Output {
     bool wants_continue = false;  ///< 100 Continue is due.
-    std::optional<Reply> head;    ///< Without its body; the protocol takes it.
+    std::optional<Reply> head;    ///< Without the body. The protocol moves it out.
     bool began = false;
-    bool has_length = false;  ///< The head says how long the body is.
+    bool has_length = false;  ///< The length of the body is known.
     bool ended = false;
     bool aborted = false;
     bool refused = false;
     Headers trailers;
   };
 
-  /// `changed` says that there is new output, or more room for the body.
+  /// `on_change` is called when there is new output or the receive window has grown.
   Stream(Client* client, int version, std::function<void()> changed);
 
-  // For the protocol.
+  // The protocol calls these.
   RequestHead& head() { return head_; }
   Output& output() { return output_; }
-  /// Adds a field to a head that may stay unfinished for long, and counts its memory.
+  /// Adds a field and charges its memory at once, because the head may stay unfinished for long.
   void TakeField(std::string_view name, std::string_view value);
-  /// The head is complete. `last`: no body follows.
+  /// Reports that the head is complete. `last` means that no body follows.
   void TakeHead(bool last);
-  /// So many more bytes of the body will follow.
+  /// Refuses the request with a 413 if `bytes` more would make the body too large.
   void Announce(std::uint64_t bytes);
   void TakeBody(std::string_view piece, bool last);
-  /// Bytes of the body that the client may send now.
+  /// Returns the number of body bytes that the client may send now.
   [[nodiscard]] std::size_t room() const;
   [[nodiscard]] bool streamed() const { return input_.streamed; }
   [[nodiscard]] bool has_body() const { return input_.complete; }
   [[nodiscard]] std::string_view unsent() const { return std::string_view(bytes_).substr(sent_); }
   void Sent(std::size_t bytes);
-  /// Whether bytes are unsent, and the client has read nothing of them since that time.
+  /// Returns whether output is unsent and the client has made no progress since `time`.
   [[nodiscard]] bool IsUnreadSince(Micros time) const;
-  /// Refuses the request if its body has stalled, or is late and holds memory that others wait for.
+  /// Refuses the request if its body has stalled, or is overdue and blocks other connections.
   void CheckBody(Micros now);
-  /// Answers in the handler's place, or breaks the reply off if it has begun.
+  /// Replies with an error in place of the handler, or cancels the stream if the reply has begun.
   void Refuse(int status, const std::string& why);
-  /// Breaks the reply off, also after its end, and tells the handler.
+  /// Aborts the reply, even after End, and runs the handler's OnCancel callback if it is still set.
   void Break();
-  /// The protocol is done with the stream. After this the client may be destroyed.
+  /// Reports that the protocol is done with the stream. Afterwards `client` may be destroyed.
   void Detach();
 
   [[nodiscard]] const Request& request() const override { return head_.request; }
@@ -134,16 +134,16 @@ class Stream final : public Exchange, public std::enable_shared_from_this<Stream
   enum class Room { kNotAsked, kWaitsForClient, kWaitsForPool, kGranted };
 
   void Serve();
-  /// Runs code of the handler. If it throws, the client gets a 500.
+  /// Runs the handler's code. If it throws, sends a 500, or cancels a reply that has begun.
   template <typename Code>
   void Guard(const Code& code);
-  /// Counts the request's memory, and asks for more. False: the request was refused.
+  /// Updates the request's memory claims. Returns false if the request was refused.
   bool Account();
   void SetHead(Reply reply, bool whole);
   void Append(std::string piece);
   void OfferRoom();
   void GrantRoom();
-  /// The handler's part is over.
+  /// Ends the handler's part. If `notify` is set, runs its OnCancel callback later in this turn.
   void Close(bool tell);
 
   Client* const client_;
@@ -153,7 +153,7 @@ class Stream final : public Exchange, public std::enable_shared_from_this<Stream
   Output output_;
   Callbacks callbacks_;
   bool working_ = false;
-  std::string bytes_;  // of the reply's body
+  std::string bytes_;
   std::size_t sent_ = 0;
   Progress progress_;
   Room room_ = Room::kNotAsked;

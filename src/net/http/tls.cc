@@ -28,22 +28,22 @@ using X509List = std::vector<std::shared_ptr<X509>>;
 struct TlsContext {
   keys::TlsFiles files;
   std::shared_ptr<SSL_CTX> settings = nullptr;
-  X509List shown = {};   ///< The content of http_cert; the server's own certificate is the first.
-  X509List chain = {};   ///< Those of `shown` that lead from the first one towards its root.
-  X509List bundle = {};  ///< The content of http_client_ca.
+  X509List shown = {};   ///< From http_cert, the server's own first.
+  X509List chain = {};   ///< The part of http_cert that leads from the first towards its root.
+  X509List bundle = {};  ///< From http_client_ca.
   std::set<std::string> authorities = {};  ///< The fingerprints of `bundle`.
-  std::string skipped = {};  ///< "FILE: reason" if a file has a certificate that was not read.
+  std::string skipped = {};                ///< "FILE: reason" if a certificate was not read.
   TlsFacts facts = {};
 };
 
 namespace {
 
 constexpr std::size_t kMostAuthorities = 64;
-// Of what a client shows: all certificates together, and those between its own and the authority's.
+// Limits on the certificate chain that a client sends.
 constexpr long kMostChainBytes = 32 * 1024;
 constexpr int kMostIntermediates = 8;
 
-/// What OpenSSL says about the last failure.
+/// Returns the reason of OpenSSL's last error, and clears the error queue.
 std::string LastReason() {
   const char* const reason = ::ERR_reason_error_string(::ERR_peek_last_error());
   ::ERR_clear_error();
@@ -54,7 +54,7 @@ Status Unusable(const std::string& file, const std::string& why) {
   return Status::Usage("can't use " + file + ": " + why);
 }
 
-/// What the server speaks, the best first (ALPN, RFC 7301): names, each after its length.
+/// Length-prefixed protocol names, in order of preference (RFC 7301).
 constexpr std::string_view kBoth = "\x02h2\x08http/1.1";
 
 int ChooseProtocol(SSL* /*session*/, const unsigned char** chosen, unsigned char* size,
@@ -71,7 +71,7 @@ int SizeOf(std::size_t bytes) {
   return static_cast<int>(std::min<std::size_t>(bytes, std::numeric_limits<int>::max()));
 }
 
-/// Makes a handshake in memory, with a client that trusts everybody.
+/// Returns whether an in-memory handshake succeeds with a client that verifies nothing.
 bool ShakesHands(SSL_CTX* identity) {
   using Session = std::unique_ptr<SSL, decltype(&::SSL_free)>;
   constexpr int kMostRounds = 32;  // each moves 17 KiB
@@ -127,7 +127,7 @@ std::shared_ptr<BIO> SourceOf(const std::string& pem) {
   return source;
 }
 
-/// Keeps OpenSSL from asking at the terminal.
+/// Keeps OpenSSL from prompting at the terminal.
 int NoPassphrase(char* /*buffer*/, int /*size*/, int /*writes*/, void* /*user*/) { return -1; }
 
 /// Returns the distinct certificates of a file, at least one.
@@ -139,7 +139,7 @@ Result<X509List> ReadCertificates(const std::string& path, std::string* skipped)
   const std::shared_ptr<BIO> source = SourceOf(pem.value());
   X509List certificates;
   std::set<std::string> known;
-  // OpenSSL skips what it does not recognize, so each BEGIN and END marker must belong to a result.
+  // OpenSSL skips what it does not recognize, so match each BEGIN and END marker to a certificate.
   constexpr char kMarker[] = "CERTIFICATE--";
   std::size_t marker = pem->find(kMarker);
   while (X509* const read = ::PEM_read_bio_X509_AUX(source.get(), nullptr, NoPassphrase, nullptr)) {
@@ -167,7 +167,7 @@ Result<X509List> ReadCertificates(const std::string& path, std::string* skipped)
   return certificates;
 }
 
-/// Returns the certificate among the candidates that has signed this one and lasts longest, or null.
+/// Returns the candidate that has signed `subject` and expires last, or null.
 std::shared_ptr<X509> IssuerAmong(const X509List& candidates, const std::shared_ptr<X509>& signee) {
   std::shared_ptr<X509> best;
   for (const auto& each : candidates) {
@@ -207,7 +207,7 @@ Status UseChain(TlsContext* context) {
   return Status::Ok();
 }
 
-/// Whether the two certificates have the same subject and key, as after a renewal.
+/// Returns whether the two certificates have the same subject and key, as after a renewal.
 bool IsSameAuthority(const std::shared_ptr<X509>& a, const std::shared_ptr<X509>& b) {
   return ::X509_subject_name_cmp(a.get(), b.get()) == 0 &&
          ::EVP_PKEY_eq(::X509_get0_pubkey(a.get()), ::X509_get0_pubkey(b.get())) == 1;
@@ -226,14 +226,14 @@ Expiry FirstToExpire(const X509List& bundle, const std::string& path) {
   return first;
 }
 
-/// Makes the server ask clients for a certificate, and trust each certificate in the file as an authority.
+/// Makes the server request client certificates, and trust each certificate in http_client_ca.
 Status AskForCertificates(TlsContext* context) {
   const std::string& path = context->files.client_ca;
   Result<X509List> bundle = ReadCertificates(path, &context->skipped);
   CAIRN_RETURN_IF_ERROR(bundle.status());
   context->bundle = std::move(bundle).value();
   context->facts.authority = FirstToExpire(context->bundle, path);
-  // A store of its own, or OpenSSL would complete the server's chain from it.
+  // Uses a separate store, or OpenSSL would complete the server's chain from these authorities.
   SSL_CTX* const settings = context->settings.get();
   X509_STORE* const store = ::X509_STORE_new();
   CAIRN_CHECK(store != nullptr, "there is memory at the start");
@@ -275,7 +275,6 @@ Peer PeerOf(const SSL* session, const X509* certificate) {
   return peer;
 }
 
-/// Why this step of verifying a client's certificate has failed.
 std::string FlawOf(const X509_STORE_CTX* step) {
   const X509* const flawed = ::X509_STORE_CTX_get_current_cert(step);
   const std::string it = ::X509_STORE_CTX_get_error_depth(step) == 0 ? "it" : "its authority";
@@ -338,7 +337,7 @@ Status UsePrivateKey(const TlsContext& context) {
                              files.key + " is new, restart the service");
 }
 
-/// The mistakes for which clients fail, each as "FILE: reason", or empty. The first is the expiry.
+/// Runs each check, and returns "FILE: reason" or "" for each. The first check is for expiry.
 std::array<std::string, 6> FlawsOf(const TlsContext& context) {
   const std::int64_t now = std::time(nullptr);
   const auto begin_of = [](const auto& each) {
@@ -369,7 +368,7 @@ std::array<std::string, 6> FlawsOf(const TlsContext& context) {
           context.skipped};
 }
 
-/// Whether a client that trusts the bundle accepts the chain.
+/// Returns whether a client that trusts the bundle accepts the chain.
 bool IsVouchedFor(const X509List& chain, const X509List& bundle) {
   return std::ranges::any_of(
       chain, [&](const auto& each) { return IssuerAmong(bundle, each) != nullptr; });
@@ -396,7 +395,7 @@ std::string WhatClientsLose(const TlsContext& old, const TlsContext& next, const
       IssuerAmong(next.bundle, next.chain.back()) == nullptr) {
     return "it lacks the intermediate certificate " + SubjectOf(lost) + "; append that";
   }
-  // Clients probably trust the authorities that vouch for the old certificate. A new path is deliberate.
+  // Clients probably trust the authorities of the old certificate. A new file path is deliberate.
   if (::X509_cmp(before, after) == 0 || old.files.certificate != next.files.certificate ||
       !IsVouchedFor(old.chain, old.bundle)) {
     return "";
@@ -482,7 +481,7 @@ TlsSession::TlsSession(const TlsIdentity& identity, int fd,
                        const std::function<void(const std::string&)>* warn)
     : session_(::SSL_new(identity->settings.get())), identity_(identity), warn_(warn) {
   if (session_ == nullptr || ::SSL_set_fd(session_, fd) != 1) {
-    broken_ = true;  // no memory: this connection ends, the others go on
+    broken_ = true;  // Out of memory: only this connection ends.
     return;
   }
   if (!identity->authorities.empty()) {
@@ -528,7 +527,7 @@ std::string TlsSession::Distrust(const TlsIdentity& identity) const {
 TlsSession::~TlsSession() {
   if (!broken_) {
     ::ERR_clear_error();
-    (void)::SSL_shutdown(session_);  // says that nothing was cut off, if the client still listens
+    (void)::SSL_shutdown(session_);  // sends close_notify, which shows that nothing was truncated
   }
   ::SSL_free(session_);
 }

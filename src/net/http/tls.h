@@ -1,11 +1,11 @@
 #pragma once
-// TLS 1.2 and 1.3 for the HTTP server, by OpenSSL, which only the .cc of this file knows.
+// TLS 1.2 and 1.3 for the HTTP server, based on OpenSSL, whose headers stay in the .cc file.
 //
-// OpenSSL works on the socket itself and frees its buffers between records. Asio's TLS stream keeps
-// four buffers of 17 KiB for each connection, which is 680 MB for 10,000 idle ones.
+// OpenSSL works directly on the socket and frees its buffers between records. Asio's TLS stream
+// would keep four 17 KiB buffers per connection, or 680 MB for 10,000 idle connections.
 //
-// With an authority for clients, the server asks for a certificate. A client may show none, but one that
-// does not verify ends the handshake. No session is resumed then, so each connection is verified anew.
+// If client authorities are configured, the server requests a certificate. A client may send none,
+// but an invalid one fails the handshake. Resumption is then off, so each connection is verified.
 
 #include <cstddef>
 #include <cstdint>
@@ -27,50 +27,50 @@ namespace cairn::net::http {
 struct TlsContext;
 /// A server's certificate and key, and the authorities of its clients.
 using TlsIdentity = std::shared_ptr<const TlsContext>;
-/// Returns a server's current identity, or null if it has none. Any thread may call it.
+/// Returns a server's current identity, or null if it has none. Must be thread-safe.
 using TlsSource = std::function<TlsIdentity()>;
 
-/// The certificate of a file that expires first.
+/// Describes the certificate that expires first in a file.
 struct Expiry {
-  std::int64_t time = 0;  ///< In Unix time; 0: there is no such file.
-  std::string what = {};  ///< Names the certificate and its file, for a message.
+  std::int64_t time = 0;  ///< Unix time; 0 if the file is not configured.
+  std::string what = {};  ///< Names the certificate and its file.
 };
 
 struct TlsFacts {
-  Expiry node;       ///< Of the server's certificate and its intermediate ones.
-  Expiry authority;  ///< Of the clients' authorities, without those that the file also has renewed.
+  Expiry node;       ///< Covers the server's certificate and its intermediates.
+  Expiry authority;  ///< Covers the client authorities, except those renewed in the same file.
 };
 
-/// Returns kUsage, with the file and the reason, unless a handshake with the files succeeds.
+/// Loads the files and tests a handshake. Returns kUsage, with the file and reason, on failure.
 [[nodiscard]] Result<TlsIdentity> LoadTlsIdentity(const keys::TlsFiles& files);
 [[nodiscard]] const TlsFacts& FactsOf(const TlsIdentity& identity);
-/// Returns "FILE: reason" if the files have a mistake that makes clients fail, or else "".
+/// Returns "FILE: reason" for a problem other than expiry that makes clients fail, or else "".
 [[nodiscard]] std::string FlawBesidesExpiry(const TlsIdentity& identity);
 
 struct Replacement {
   std::string host;        ///< The server's name or address.
-  bool automatic = false;  ///< No operator has asked for it, so clients may not be prepared.
+  bool automatic = false;  ///< No operator requested it, so clients may be unprepared.
 };
-/// Returns kUsage, with the file and the reason, if clients that work with `old` would fail with `next`.
+/// Returns kUsage, with the file and reason, if clients of `old` would fail with `next`.
 [[nodiscard]] Status CheckReplacement(const TlsIdentity& old, const TlsIdentity& next,
                                       const Replacement& how);
 
 /// Formats Unix time as "2024-05-01 12:00:00 UTC".
 [[nodiscard]] std::string MomentText(std::int64_t seconds);
 
-/// Says that the certificate of this client was refused, and why. The name is quoted.
+/// Returns the log line for a refused client certificate. The certificate's name is quoted.
 [[nodiscard]] std::string RefusalLine(const Peer& peer, const std::string& why);
 
-/// What one attempt to read or write has done.
+/// The result of one non-blocking read or write.
 struct Moved {
   std::size_t bytes = 0;
-  short waits_for = 0;  ///< If nothing moved: POLLIN or POLLOUT; 0: the connection is over.
+  short waits_for = 0;  ///< If `bytes` is 0: POLLIN, POLLOUT, or 0 if the connection has ended.
 };
 
-/// The server's side of one connection. No call waits. The handshake is part of the first ones.
+/// The server side of one TLS connection. No call blocks. The first calls perform the handshake.
 class TlsSession {
  public:
-  /// Owns neither the socket nor `warn`, which gets a RefusalLine if the handshake ends for a certificate.
+  /// Owns neither `fd` nor `warn`. Calls `warn` if a client certificate fails the handshake.
   TlsSession(const TlsIdentity& identity, int fd,
              const std::function<void(const std::string&)>* warn);
   ~TlsSession();
@@ -80,10 +80,10 @@ class TlsSession {
   [[nodiscard]] Moved Read(std::span<char> room);
   [[nodiscard]] Moved Write(std::string_view bytes);
 
-  /// Null unless the handshake is over, and the client has shown a certificate.
+  /// Returns null until the handshake is complete, and if the client sent no certificate.
   [[nodiscard]] const std::shared_ptr<const Peer>& peer() const { return peer_; }
-  /// Why a server with this identity no longer trusts the peer; empty: it does. It verifies no
-  /// signature, so it is cheap enough for each read and write.
+  /// Returns why a server with this identity no longer trusts the peer, or "" if it still does.
+  /// Verifies no signature, so it is cheap enough for each read and write.
   [[nodiscard]] std::string Distrust(const TlsIdentity& identity) const;
 
  private:
@@ -93,11 +93,11 @@ class TlsSession {
   [[nodiscard]] Moved After(int result);
 
   ssl_st* session_;
-  const TlsIdentity identity_;  // of the handshake
+  const TlsIdentity identity_;  // used for the handshake
   const std::function<void(const std::string&)>* const warn_;
   std::shared_ptr<const Peer> peer_;
-  std::string authority_;   // the fingerprint of the one that vouches for the peer
-  std::int64_t until_ = 0;  // the first end of a certificate in the peer's chain, in Unix time
+  std::string authority_;   // the fingerprint of the peer's trusted authority
+  std::int64_t until_ = 0;  // the earliest expiry in the peer's chain, in Unix time
   bool broken_ = false;
 };
 

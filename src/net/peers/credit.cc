@@ -5,10 +5,10 @@
 namespace cairn::net {
 namespace {
 
-// An echo is asked for after so many bytes, and after this time if there are fewer.
+// An echo is requested after this many bytes, or after this interval if there are fewer.
 constexpr std::uint64_t kAskAfterBytes = std::uint64_t{256} * 1024;
 constexpr Micros kAskAfter = kSecond;
-// An echo may take this long, and the time that the bytes before its ask take on the slowest link.
+// An echo may take this long, plus the time that the preceding bytes need on the slowest link.
 constexpr Micros kEchoPatience = 4 * kSecond;
 constexpr std::size_t kSlowestBytesASecond = std::size_t{2} * 1024;
 

@@ -8,11 +8,11 @@ namespace {
 
 // Only echoes and refusals come back.
 constexpr std::int64_t kMostBytesBack = 4096;
-// Milliseconds; ZeroMQ adds up to as much again. A restarted node should be found soon.
+// ZeroMQ adds jitter of up to the same amount. A restarted node should be found quickly.
 constexpr int kConnectEvery = 35;
 constexpr int kConnectFor = 2000;
-// Milliseconds. libzmq 4.3 aborts if a connection fails at the instant when it drops a half-sent
-// multipart message. Without a linger time that is likely, because both ends often close together.
+// libzmq 4.3 aborts if a connection fails just as it drops a half-sent multipart message. Without a
+// linger time that is likely, because both ends often close together.
 constexpr int kDealerLinger = 100;
 
 }  // namespace
@@ -27,7 +27,7 @@ Result<std::unique_ptr<Dealer>> Dealer::Open(SocketSet* sockets, const std::stri
                                              const std::optional<DialKeys>& keys) {
   try {
     std::unique_ptr<Dealer> dealer(new Dealer(sockets, address));
-    // It has no routing id, so that a restarted node is never mistaken for its dead connection.
+    // No routing id is set, so that a restarted node is never mistaken for its dead connection.
     zmq::socket_t& socket = dealer->socket_.get();
     socket.set(zmq::sockopt::sndhwm, 0);  // the outbox counts bytes
     socket.set(zmq::sockopt::immediate, true);
@@ -38,8 +38,8 @@ Result<std::unique_ptr<Dealer>> Dealer::Open(SocketSet* sockets, const std::stri
     if (keys) {
       SetDialKeys(socket, *keys);
     }
-    // With a source address ZeroMQ sets SO_REUSEADDR. If the kernel then chooses a port at which a
-    // node of this machine wants to listen, the node still can.
+    // With a source address, ZeroMQ sets SO_REUSEADDR. A local node can then still listen on its
+    // port, even if the kernel has chosen that port for this connection.
     const bool ipv6 = address.find(':') != std::string::npos;
     socket.set(zmq::sockopt::ipv6, ipv6);
     socket.connect((ipv6 ? "tcp://[::]:0;[" + address + "]:" : "tcp://0.0.0.0:0;" + address + ":") +

@@ -1,7 +1,7 @@
 #pragma once
-// One connection to a peer's ROUTER: a DEALER socket, and the bytes that are on their way through it.
-// When the connection ends, its owner makes another Dealer. So the counts always belong to one
-// connection, and it does not matter that ZeroMQ gives up for good when it is refused.
+// One connection to a peer's ROUTER: a DEALER socket, and the counts of its bytes in flight. When
+// the connection ends, the owner opens a new Dealer. So the counts always belong to one connection,
+// and it does not matter that ZeroMQ never retries after a refusal.
 
 #include <cstddef>
 #include <cstdint>
@@ -20,14 +20,14 @@ namespace cairn::net {
 
 class Dealer {
  public:
-  /// Begins to connect to the port at this IP address, and tries until somebody accepts. `keys`:
-  /// nothing if the connection is not encrypted. Other if there is no room for a socket.
+  /// Starts connecting to this IP address and port, and retries until the TCP connection succeeds.
+  /// Without `keys` the connection is not encrypted. Returns kOther if no socket can be opened.
   static Result<std::unique_ptr<Dealer>> Open(SocketSet* sockets, const std::string& address,
                                               std::uint16_t port,
                                               const std::optional<DialKeys>& keys);
 
-  /// After the handshake, Look passes the connection's descriptor to `accepts`. If that returns false, the
-  /// state is kRefused.
+  /// Sets a check that Poll runs on the connection's descriptor after the handshake. If the check
+  /// returns false, the state becomes kRefused.
   void SetCheck(std::function<bool(int fd)> accepts) { accepts_ = std::move(accepts); }
 
   enum class State : std::uint8_t {
@@ -36,16 +36,16 @@ class Dealer {
     kRefused,  ///< The handshake has failed.
     kEnded,
   };
-  /// Follows what ZeroMQ reports of the connection.
+  /// Updates state() from ZeroMQ's connection events.
   void Look();
   [[nodiscard]] State state() const { return state_; }
   [[nodiscard]] const std::string& address() const { return address_; }
 
   [[nodiscard]] PolledSocket& socket() { return socket_; }
-  /// The frames that ZeroMQ has not passed to the kernel yet.
+  /// Returns the counter of the bytes that ZeroMQ has not yet passed to the kernel.
   [[nodiscard]] QueuedBytes& queued() { return queued_; }
   [[nodiscard]] Credit& credit() { return credit_; }
-  /// Bytes that wait at either end, as far as this one knows.
+  /// Returns an estimate of the bytes that are queued at either end.
   [[nodiscard]] std::size_t waiting() const;
 
  private:

@@ -7,7 +7,7 @@ namespace cairn::net {
 namespace {
 
 constexpr auto kBetweenFarewells = std::chrono::seconds(1);
-// A node that is refused tries again within a second.
+// Notices stop this long after the last contact. A refused node retries within a second.
 constexpr auto kFarewellsEndAfter = std::chrono::seconds(5);
 // A node answers a notice with one refusal at most.
 constexpr int kMostAnswersToFarewells = 16;

@@ -1,7 +1,7 @@
 #pragma once
-// Tells removed nodes that they are removed. A node that was down during its removal can't learn that
-// from the chain, because no member admits it. So a member that meets such a node dials its last address,
-// and sends it a notice each second for as long as it keeps coming. No call blocks.
+// Notifies removed nodes of their removal. A node that was down at the time can't learn of it from
+// the chain, because no member admits it. So a member that is contacted by such a node dials its
+// last address, and sends a notice each second until the contacts stop. No call blocks.
 
 #include <chrono>
 #include <map>
@@ -22,18 +22,18 @@ class Farewells {
   /// `sockets` must outlive this object.
   explicit Farewells(SocketSet* sockets) : sockets_(sockets) {}
 
-  /// `former`: the oldest first. `own`: nothing if the notices are not encrypted.
+  /// Replaces the former peers, given oldest first. Without `own_keys`, notices are not encrypted.
   void Set(std::vector<FormerPeer> former, std::optional<keys::LinkKeys> own);
 
-  /// Each returns the newest that fits; null if none does.
+  /// Each of these returns the newest matching former peer, or null.
   [[nodiscard]] const FormerPeer* WithKey(const keys::PublicKey& key) const;
   [[nodiscard]] const FormerPeer* Removed(NodeId id, Incarnation incarnation) const;
   [[nodiscard]] const FormerPeer* Removed(NodeId id) const;
 
-  /// It has tried to connect, or sent a frame. No effect unless it was removed.
+  /// Records a connection attempt or a frame from `former`. No effect unless it was removed.
   void Meet(const FormerPeer& former);
   [[nodiscard]] bool busy() const { return !visits_.empty(); }
-  /// Dials, and sends the notices that are due with this header. Call it after each wait while busy.
+  /// Dials, and sends the due notices with this header. Call it after each wait while busy().
   void Tend(PeerHeader header);
 
  private:
@@ -43,18 +43,18 @@ class Farewells {
     HostLookup host;
     std::unique_ptr<Dealer> dealer = nullptr;
     Time met_at = {};
-    Time dial_at = {};  // not before then, like the next
+    Time dial_at = {};
     Time tell_at = {};
   };
 
   void Dial(Visit* visit, Time now);
-  /// Follows the connection, and drops it if it has ended.
+  /// Updates the state of the connection, and drops the connection if it has ended.
   static void Look(Visit* visit);
 
   SocketSet* sockets_;
-  std::vector<FormerPeer> former_;  // the newest first
+  std::vector<FormerPeer> former_;  // newest first
   std::optional<keys::LinkKeys> own_;
-  std::map<std::pair<NodeId, Slot>, Visit> visits_;  // at most one for each former peer
+  std::map<std::pair<NodeId, Slot>, Visit> visits_;  // by node and slot of removal
   PeerEncoder encoder_;
 };
 

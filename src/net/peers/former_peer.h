@@ -7,10 +7,10 @@
 namespace cairn::net {
 
 struct FormerPeer {
-  PeerAddress address = {};     ///< The last one, with the key that it had.
-  Incarnation incarnation = 0;  ///< In which it voted; 0: none that is refused.
+  PeerAddress address = {};     ///< Its last address and key.
+  Incarnation incarnation = 0;  ///< The voting incarnation, which is refused; 0 if none.
   Slot until = 0;               ///< The slot of the change.
-  bool removed = true;          ///< False: it is still a member.
+  bool removed = true;          ///< False if it is still a member.
 };
 
 }  // namespace cairn::net

@@ -12,21 +12,20 @@
 namespace cairn::net {
 namespace {
 
-// A restarted node should be found soon.
+// Short, so that a restarted node is found quickly.
 constexpr auto kOpenEvery = std::chrono::milliseconds(50);
-// Each refusal in a row adds so much to the rest before the next attempt, which costs both sides a
-// handshake.
+// Each consecutive refusal adds to the backoff, because an attempt costs both sides a handshake.
 constexpr Micros kMoreRest = 25'000;
 constexpr Micros kLongestRest = kSecond;
-// If more time than this has passed since the last Tend, the loop was held up.
+// A longer gap between two ticks means that the loop was stalled.
 constexpr auto kLongestStep = std::chrono::milliseconds(200);
-// How often a socket is asked for answers although it has not signalled and no echo is due.
+// How often a socket is read even though it has not signalled and no echo is expected.
 constexpr auto kReadAllEvery = std::chrono::milliseconds(10);
-// No node has so many answers on their way at a time.
+// A real node never has this many replies in flight.
 constexpr int kMostAnswers = 1024;
-// If more bytes than this wait for a peer, no answers are added.
+// While more bytes than this are pending for a peer, no forward answers are added.
 constexpr std::size_t kMostBesideAnswers = kMaxPeerQueueBytes / 2;
-// If this many wait, even what the replica does not say again is dropped.
+// At this many pending bytes, even messages that the replica does not retransmit are dropped.
 constexpr std::size_t kMostWaiting = kMaxPeerQueueBytes + kMaxQueuedBytes;
 
 std::size_t Index(replica::Lane lane) { return static_cast<std::size_t>(lane); }
@@ -45,7 +44,7 @@ void Outbox::Way::Close() {
 }
 
 const Outbox::Way* Outbox::Peer::Best() const {
-  const Way* misleading = nullptr;  // It is better than none: who answers there may be corrected.
+  const Way* misleading = nullptr;  // Leads to another node, but the mistake may get corrected.
   for (const Way& way : ways) {
     if (way.IsOpen() && way.answerer != Answerer::kAnother) {
       return &way;
@@ -82,7 +81,7 @@ void Outbox::Connect(const std::vector<PeerAddress>& ways) {
     if (address.host.empty() || std::ranges::count(peer.ways, address, &Way::address) > 0) {
       continue;
     }
-    // What is known of a host stays known: its name server may be away now.
+    // Keeps the host's resolved address, because its name server may be down.
     const auto known = std::ranges::find_if(
         old.ways, [&](const Way& way) { return way.address.host == address.host; });
     peer.ways.push_back(
@@ -182,7 +181,7 @@ void Outbox::Tend(Way* way, Connection* connection) {
       return;
     }
   }
-  // Another process may listen there next. One that misleads is remembered until it ends a connection.
+  // Another process may listen there next. A wrong responder is remembered until it disconnects.
   if (way->answerer == Answerer::kThePeer ||
       (connection->dealer && connection->dealer->state() == Dealer::State::kEnded)) {
     way->answerer = Answerer::kNobody;
@@ -284,7 +283,7 @@ bool Outbox::ReadAnswer(Way* way, Dealer* dealer, std::string_view frame) {
       way->answerer = Answerer::kThePeer;
       return true;
     }
-    // A socket that has connected to its own port, by the kernel's chance, gets its own frames.
+    // A socket that the kernel happened to connect to its own port receives its own frames.
     if (!body.ok() || !std::holds_alternative<Unheeded>(body.value())) {
       return false;
     }
@@ -309,7 +308,7 @@ bool Outbox::ReadAnswer(Way* way, Dealer* dealer, std::string_view frame) {
 
 bool Outbox::SendFrame(const Peer& peer, Dealer* dealer, zmq::message_t& frame, bool is_tracked) {
   const std::size_t bytes = frame.size();
-  // A small first frame identifies the connection, so that the peer knows whose large frame is arriving.
+  // A small first frame identifies the connection, so the peer knows whose large frame is arriving.
   if (zmq::message_t first; bytes > kLargeMessageBytes && dealer->credit().is_unused() &&
                             encoder_.Encode(header_, AskEcho{0}, InFrame(first)).ok()) {
     (void)dealer->socket().Send(first);
@@ -350,7 +349,7 @@ void Outbox::Announce(NodeId id) {
   }
 }
 
-// Retried with every frame to the peer until it could be sent.
+// Retried with every frame to the peer until the notice is sent.
 void Outbox::Announce(const Peer& peer, Dealer* dealer) {
   const NodeId id = peer.id;
   const std::optional<bool> cut = links_->Untold(id);
@@ -407,7 +406,7 @@ void Outbox::SendBatch(const Peer& peer, Dealer* dealer,
   if (links_->IsCut(id)) {
     return;
   }
-  // Checked before anything is encoded: a node that is down needs no blocks.
+  // Checked before encoding, so that no work is spent on a node that is down.
   if (dealer == nullptr) {
     unsent_ += batch.size();
     return;

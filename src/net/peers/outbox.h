@@ -1,11 +1,11 @@
 #pragma once
-// Sends messages to peers, through two DEALER sockets for each peer, one for each lane
-// (core/replica/lane.h). Messages that are sent to a peer in one call share one frame per lane. No call
-// blocks; messages that could not be sent are counted.
+// Sends messages to peers through two DEALER sockets per peer, one for each lane
+// (core/replica/lane.h). The messages of one call share frames per peer and lane. No call blocks;
+// messages that could not be sent are counted.
 //
-// A peer may have several ways, each an address with a key (node/peer_plan.h).
-// Messages take the first way that is connected and does not lead to somebody else. The ways before it
-// are still dialled. Those behind it are closed once the peer has answered on it.
+// A peer may have several routes, each an address with a key (node/peer_plan.h). Messages use the
+// first route that is connected and does not lead to another node. Earlier routes are still
+// dialled, and later routes are closed once the peer has replied on the chosen route.
 
 #include <array>
 #include <chrono>
@@ -34,56 +34,56 @@ namespace cairn::net {
 
 class Outbox {
  public:
-  /// `header` is used in all frames; the receiver, the stamp and what was seen are filled in for
-  /// each. The pointers are not owned and must outlive this object.
+  /// `header` is the template for all frames; its `to`, `stamp` and `seen` are set per frame. The
+  /// pointers are not owned and must outlive this object.
   Outbox(PeerHeader header, SocketSet* sockets, const Membership* membership, Links* links,
          WarnLimiter* limiter);
 
-  /// The keys of later connections. Nothing: they are not encrypted. `plain`: a peer may still be
-  /// without keys, so it is dialled with and without them in turn.
+  /// Sets the keys for future connections; without `own_keys` they are not encrypted. If `plain` is
+  /// set, a peer may still lack keys, so attempts alternate between encrypted and plain.
   void SetKeys(std::optional<keys::LinkKeys> own, bool plain);
-  /// Later connections without keys must pass CheckLocalUser. Otherwise another user could listen at the
-  /// port of a stopped peer, and receive its blocks.
+  /// Requires future unencrypted connections to pass CheckLocalUser. Otherwise another user could
+  /// listen on the port of a stopped peer and receive its blocks.
   void CheckUsers() { checks_users_ = true; }
 
-  /// From now on the peers have these ways, in this order. A way that stays keeps its connections.
+  /// Replaces the routes, given in order of preference. An unchanged route keeps its connections.
   void Connect(const std::vector<PeerAddress>& ways);
-  /// Closes all connections. Connect and Tend open them again.
+  /// Closes all connections. Connect and Tick open them again.
   void Close();
-  /// Follows the connections, and reads the echoes and refusals that come back over them. Call it
-  /// before and after each wait.
+  /// Updates the connections' states, and reads the echoes and refusals that have come back. Call
+  /// it before and after each wait.
   void Look();
-  /// Opens the connections that have ended. Call it regularly.
+  /// Reopens the connections that have ended or whose echo is overdue. Call it regularly.
   void Tend();
-  /// A frame of the peer has come, so a refused connection to it is worth another attempt.
+  /// Skips the backoff of refused connections to the peer, because a frame shows that it is up.
   void Heard(NodeId id);
-  /// Later frames also name the cluster by the hash of its block 1.
+  /// Makes later frames also identify the cluster by the hash of its block 1.
   void SetFormed(const Hash& block_1) { header_.cluster.formed = block_1; }
   void SetEra(const Hash& era) { header_.era = era; }
-  /// Whether the last Connect named the peer.
+  /// Returns whether the last Connect included the peer.
   [[nodiscard]] bool Knows(NodeId id) const { return peers_.contains(id); }
-  /// Whether there is a connection to the peer, as far as this end can tell.
+  /// Returns whether a connection is open that is not known to lead to another node.
   [[nodiscard]] bool Reaches(NodeId id) const;
-  /// The addresses at which the peer is dialled, "host:port or host:port"; empty: there is none.
+  /// Returns the addresses at which the peer is dialled, as "host:port or host:port", or "".
   [[nodiscard]] std::string AddressesOf(NodeId id) const;
 
-  /// As PeerNetwork::Send. Sends nothing over a cut link, and nothing to an unknown node.
+  /// Implements PeerNetwork::Send. Sends nothing over a cut link or to an unknown node.
   void Send(std::span<const replica::Outbound> messages, const replica::Stamp& stamp,
             const std::function<replica::Seen(NodeId)>& seen_of);
-  /// Tells a peer that the link was cut or mended, if that is still to be done and possible now.
+  /// Sends the peer a pending notice that the link was cut or restored, if that is possible now.
   void Announce(NodeId id);
-  /// Tells a peer why this node ignores it, if that is possible now.
+  /// Sends the peer the reason why this node ignores it, if that is possible now.
   void Tell(NodeId id, const Unheeded& why);
-  /// The number of bytes of answers (replica::ForwardAnswer) that may be sent to the peer now.
-  /// Answers are never dropped, and must not take the room of blocks.
+  /// Returns how many bytes of replica::ForwardAnswer may be sent to the peer now. Answers are
+  /// limited at the source because they must neither be dropped nor crowd out blocks.
   [[nodiscard]] std::size_t AnswerRoom(NodeId id) const;
-  /// Whether the peer has yet to confirm a message for which replica::HasLargeBlocks is true. The messages
-  /// of a connection that has ended do not count.
+  /// Returns whether the peer has yet to confirm a message for which replica::HasLargeBlocks is
+  /// true. Messages on a connection that has ended do not count.
   [[nodiscard]] bool HasBlocksInTransit(NodeId id) const;
-  /// Messages that could not be sent: no connection, a full queue, too large.
+  /// Returns the number of messages dropped for lack of a connection, a full queue, or their size.
   [[nodiscard]] std::uint64_t unsent() const { return unsent_; }
   [[nodiscard]] const Traffic& traffic() const { return traffic_; }
-  /// One peer's share of these two.
+  /// One peer's share of traffic().sent and unsent().
   struct Sent {
     std::uint64_t bytes = 0;
     std::uint64_t unsent = 0;
@@ -93,17 +93,17 @@ class Outbox {
  private:
   using Time = std::chrono::steady_clock::time_point;
   struct Connection {
-    std::unique_ptr<Dealer> dealer;  // null between two attempts
-    bool with_keys = false;          // although the peer may be without
-    Micros rest = 0;                 // after the last refusal; it grows with each
+    std::unique_ptr<Dealer> dealer;  // null between attempts
+    bool with_keys = false;          // toggled by each refusal; matters only if plain_ is set
+    Micros rest = 0;                 // grows with each consecutive refusal
     Micros open_at = 0;              // by clock_
 
-    /// Null unless the handshake has succeeded and the connection lasts.
+    /// Returns the dealer if its handshake has succeeded and it is still connected, or else null.
     [[nodiscard]] Dealer* open() const {
       return dealer && dealer->state() == Dealer::State::kOpen ? dealer.get() : nullptr;
     }
   };
-  /// Who has answered on a way.
+  /// Who has replied on a route.
   enum class Answerer : std::uint8_t { kNobody, kThePeer, kAnother };
   struct Way {
     PeerAddress address;
@@ -120,9 +120,9 @@ class Outbox {
     NodeId id = 0;
     std::vector<Way> ways = {};
 
-    /// The way that messages take; null if none is open.
+    /// Returns the route that messages use, or null if none is open.
     [[nodiscard]] const Way* Best() const;
-    /// Null unless that lane of the best way is open.
+    /// Returns the dealer for this lane of the best route, or null if the lane is not open.
     [[nodiscard]] Dealer* DealerOf(replica::Lane lane) const;
   };
   using Batch = std::vector<const replica::Message*>;
@@ -130,19 +130,19 @@ class Outbox {
   void Tend(Peer* peer);
   void Tend(Way* way, Connection* connection);
   void Open(Way* way, Connection* connection);
-  /// `all`: also reads the sockets that have not signalled.
+  /// With `read_all`, also reads the sockets that have not signalled.
   void Look(Way* way, bool all);
-  /// Both are false if the connection does not lead to a peer port.
+  /// Both return false if the other end is not a cairn peer port.
   bool ReadAnswers(Way* way, Dealer* dealer);
   bool ReadAnswer(Way* way, Dealer* dealer, std::string_view frame);
   void Announce(const Peer& peer, Dealer* dealer);
   void SendBatch(const Peer& peer, Dealer* dealer, std::span<const replica::Message* const> batch);
-  /// False if `dealer` is null or does not take the frame.
+  /// Returns false if `dealer` is null or does not accept the frame.
   template <typename Body>
   bool SendNow(const Peer& peer, Dealer* dealer, const Body& body);
   bool SendFrame(const Peer& peer, Dealer* dealer, zmq::message_t& frame, bool is_tracked = false);
 
-  PeerHeader header_;  // Of the next frame.
+  PeerHeader header_;  // for the next frame
   SocketSet* sockets_;
   const Membership* membership_;
   Links* links_;
@@ -153,7 +153,7 @@ class Outbox {
   std::map<NodeId, Peer> peers_;
   Time tended_at_;
   Time read_all_at_;
-  // Stands still while the loop is held up, so that its delays don't count against the peers.
+  // Stops while the loop is stalled, so that local delays don't count against the peers.
   Micros clock_ = 0;
   PeerEncoder encoder_;
   PeerDecoder decoder_;

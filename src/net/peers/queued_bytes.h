@@ -1,6 +1,6 @@
 #pragma once
-// Counts the bytes in a connection's queue. ZeroMQ bounds its queues in frames, but a frame may
-// have a hundred bytes or some megabytes. So the memory of each frame is counted from its
+// Counts the bytes in a connection's send queue. ZeroMQ limits its queues in frames, but a frame
+// may have a hundred bytes or several megabytes. So each frame's memory is counted from its
 // allocation until ZeroMQ has passed it to the kernel and releases it.
 
 #include <atomic>
@@ -14,10 +14,10 @@ namespace cairn::net {
 
 class QueuedBytes {
  public:
-  /// Allocates memory in `frame`, which must outlive the returned function. The memory is counted
-  /// until it is released, even if this object is destroyed before.
+  /// Returns a function that allocates counted memory in `frame`, which must outlive the function.
+  /// The frame may outlive this object.
   [[nodiscard]] Allocate InFrame(zmq::message_t& frame);
-  /// The current count; ZeroMQ's thread may lower it at any time.
+  /// Returns the current number of bytes. ZeroMQ's thread may lower it at any time.
   [[nodiscard]] std::size_t count() const { return *count_; }
 
  private:

@@ -15,11 +15,11 @@
 namespace cairn::net {
 namespace {
 
-// Bound the work of one call.
+// These bound the work of one call.
 constexpr int kEventsATend = 1024;
 constexpr int kPartsAReceive = 1024;
 constexpr auto kWeighEvery = std::chrono::milliseconds(10);
-// Frames that wait for one connection. Each is an echo or a refusal, of some hundred bytes.
+// Applies per connection. Each frame is an echo or a refusal, of a few hundred bytes.
 constexpr int kFramesBack = 256;
 
 Status NoRouter(const zmq::error_t& error) {
@@ -75,7 +75,7 @@ Status Router::Listen() {
     return NoRouter(zmq::error_t());
   }
   try {
-    // ROUTER_HANDOVER stays off: it stops the input of a connection that lives on.
+    // ROUTER_HANDOVER stays off, because it stops the input of a connection that remains open.
     constexpr int kEvents =
         ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_DISCONNECTED;
     zmq::socket_t& socket = socket_.emplace(sockets_, zmq::socket_type::router, kEvents).get();
@@ -88,7 +88,8 @@ Status Router::Listen() {
       socket.set(zmq::sockopt::curve_secretkey, zmq::buffer(secret_->bytes));
     }
     socket.set(zmq::sockopt::use_fd, duplicate);
-    socket.bind("tcp://*:" + std::to_string(port_));  // only a name: the descriptor is bound
+    // only a label: the descriptor is already bound
+    socket.bind("tcp://*:" + std::to_string(port_));
     return Status::Ok();
   } catch (const zmq::error_t& error) {
     socket_.reset();
@@ -101,7 +102,7 @@ void Router::Tend(Handshakes handshakes) {
   if (!socket_ && !Listen().ok()) {
     return;
   }
-  // A connection is known before it is admitted, and so before its first frame.
+  // Events come first, so that a connection is tracked before it is admitted and can send a frame.
   FollowConnections();
   if (handshakes != Handshakes::kKeepWaiting) {
     handler_.Answer([&] { return handshakes == Handshakes::kRefuse || MayBeAnotherUser(); });
@@ -112,9 +113,10 @@ void Router::Tend(Handshakes handshakes) {
   }
 }
 
-// A handshake's request does not name its connection, and a frame's descriptor may belong to a later connection
-// by now. But ZeroMQ reports a connection before its handshake. So a handshake is safe if, after its
-// request has come, all events are read and no rejected connection is open. A refused peer tries again.
+// A ZAP request does not identify its connection, and a frame's descriptor may already belong to a
+// later connection. But ZeroMQ reports a connection before its handshake. So a handshake is safe
+// if, after its request, all events are read and no rejected connection is open. Refused peers
+// retry.
 bool Router::MayBeAnotherUser() {
   if (!checks_users_ || secret_) {
     return false;

@@ -1,10 +1,10 @@
 #pragma once
-// A node's peer port: the ROUTER socket on which it receives from all other nodes. With keys the socket
-// is a CURVE server, and zap_handler.h decides whom it admits. No call blocks.
+// A node's peer port: the ROUTER socket on which it receives from all other nodes. With keys the
+// socket is a CURVE server, and zap_handler.h decides whom it admits. No call blocks.
 //
-// The socket's queues have no limit (socket_set.cc says why). Nodes limit themselves (credit.h), and
-// visitors.h and multipart.h bound what somebody without a key can cost.
-// docs/reference/credentials.md has the rest.
+// The receive queues are unlimited (socket_set.cc explains why). Nodes limit themselves (credit.h),
+// and connection_tracker.h and multipart.h bound what an unauthenticated connection can consume.
+// See also docs/reference/credentials.md.
 
 #include <chrono>
 #include <cstdint>
@@ -29,9 +29,9 @@ class Router {
     ZapHandler::Owners owners;
   };
 
-  /// Binds the port; Other, with the address and what to do, if that fails. It serves from the first
-  /// SetKeys on. `denied` learns of each connection and frame whose key is not admitted. `dropped` gets
-  /// a sentence for each other refusal. `sockets` must outlive the router.
+  /// Binds the port, which starts serving at the first SetKeys. Returns kOther, with advice, on
+  /// failure. `on_denied` is called for each connection or frame whose key is not admitted, and
+  /// `on_drop` gets a message for any other refusal. `sockets` must outlive the router.
   static Result<std::unique_ptr<Router>> Open(SocketSet* sockets, const std::string& host,
                                               std::uint16_t port,
                                               std::function<void(const std::string&)> dropped,
@@ -40,39 +40,38 @@ class Router {
   Router(const Router&) = delete;
   Router& operator=(const Router&) = delete;
 
-  /// From now on admits only these keys, and closes the connections of others; nothing: admits
-  /// everybody. A ZeroMQ socket has one mechanism. So if keys begin or end, a new socket takes over the
-  /// port, and all connections close. Other if there is no room for it; then Tend tries again.
-  /// Requires: the own key is the same in all calls.
+  /// Admits only these keys and disconnects all others; nullopt admits everybody. A ZeroMQ socket
+  /// has one security mechanism, so turning keys on or off replaces the socket and closes all
+  /// connections. Returns kOther if the new socket can't be opened; Tick then retries. Requires:
+  /// the node's own key is the same in all calls.
   Status SetKeys(const std::optional<Keys>& keys);
 
-  /// While the port has no keys, it admits only later connections that pass CheckLocalUser.
+  /// Requires future connections to pass CheckLocalUser while the port has no keys.
   void CheckUsers() { checks_users_ = true; }
 
-  /// What becomes of the handshakes that wait for this node.
+  /// What Tick does with the handshakes that await this node's decision.
   enum class Handshakes : std::uint8_t { kJudge, kKeepWaiting, kRefuse };
-  /// Follows the connections that come and go, and keeps strangers within their bounds.
+  /// Processes connection events and handshakes, and limits the unauthenticated connections.
   void Tend(Handshakes handshakes);
-  /// Whether Tend or Receive may have work without another signal.
+  /// Returns whether Tick or Receive may have work even without another signal.
   [[nodiscard]] bool MayReceive() const;
 
-  /// Takes the next frame, which the functions below describe until the next Receive. False if there
-  /// is none, or if the call has only dropped something.
+  /// Receives the next frame, which the accessors below describe until the next call. Returns false
+  /// if there is none, or if the call has only dropped input.
   [[nodiscard]] bool Receive();
   [[nodiscard]] std::string_view body() const { return View(joined_ ? *joined_ : body_); }
-  /// The connection, as the ROUTER names it.
+  /// Returns the ROUTER's id for the sender's connection, for use with Send.
   [[nodiscard]] std::string from() const { return from_.to_string(); }
-  /// The node whose key the sender has proved; 0: the link has no keys, or that key is no longer
-  /// admitted.
+  /// Returns the node that owns the sender's key, or 0 if there is no key or it was revoked.
   [[nodiscard]] NodeId proved() const { return handler_.OwnerOf(user()); }
-  /// For people: the sender's IP address, and the same with the port of its connection.
+  /// These return the sender's "address" and "address:port", for log messages.
   [[nodiscard]] std::string remote() const;
   [[nodiscard]] std::string source() const { return visitors_.SourceOf(connection()); }
-  /// The frame is that of a node, so its connection is no stranger.
+  /// Records that the frame came from `node`, so that its connection counts as authenticated.
   void Trust(NodeId node) { visitors_.Trust(connection(), user(), node); }
   [[nodiscard]] auto SlowSenders(Micros now) { return visitors_.SlowSenders(now); }
 
-  /// Sends a frame back over a connection. It is lost if that is gone, or takes nothing.
+  /// Sends a frame back over a connection. The frame is lost if the connection is closed or full.
   void Send(const std::string& to, zmq::message_t& frame);
   [[nodiscard]] Traffic traffic() const { return {received_, sent_, visitors_.count()}; }
 
@@ -88,11 +87,11 @@ class Router {
   bool MayBeAnotherUser();
   void SkipParts();
   [[nodiscard]] int connection() const;
-  /// The frame's User-Id; empty if the link has no keys.
+  /// Returns the frame's User-Id, or "" if the link has no keys.
   [[nodiscard]] std::string_view user() const;
 
   SocketSet* sockets_;
-  int listening_;  // each ROUTER gets a duplicate, so the port stays bound between two of them
+  int listening_;  // Each ROUTER gets a duplicate, so the port stays bound between ROUTERs.
   std::uint16_t port_;
   std::function<void(const std::string&)> dropped_;
   ZapHandler::Denied denied_;
@@ -102,8 +101,8 @@ class Router {
   Visitors visitors_;
   Clock::time_point weighed_at_;
   bool checks_users_ = false;
-  bool handshake_failed_ = false;  // of the connection whose end is the next event
-  bool skipping_ = false;          // the parts of a message that has too many
+  bool handshake_failed_ = false;  // applies to the disconnect event that follows
+  bool skipping_ = false;          // discarding the remaining parts of an invalid message
   zmq::message_t from_;
   zmq::message_t body_;  // The first part of the frame, which has the connection's properties.
   std::optional<zmq::message_t> joined_;  // The whole frame, if it had several parts.

@@ -10,17 +10,16 @@
 namespace cairn::net {
 namespace {
 
-// A cluster of nine has 51 sockets at each node.
+// A node in a cluster of nine normally polls 35 sockets.
 constexpr int kSignalsALook = 64;
-// Milliseconds. The kernel ends a connection on which nothing that was sent is acknowledged for so
-// long. Its default is a quarter of an hour.
+// The kernel ends a connection whose data stays unacknowledged this long. The default is 15 min.
 constexpr int kUnacknowledgedMs = 5000;
-// Seconds. The kernel probes a connection that is idle for so long, and then at the same interval.
+// The idle time before the kernel's first keep-alive probe, and the interval between probes.
 constexpr int kProbeAfter = 2;
 
-// No socket has ZMTP heartbeats or a limit on its receive queue. libzmq 4.3 runs into an assertion if
-// the input of a connection has stopped, the connection fails, and then a heartbeat is due. A heartbeat
-// also waits behind a large frame, and would end a slow connection that makes progress.
+// No socket has ZMTP heartbeats or a limit on its receive queue. libzmq 4.3 hits an assertion if a
+// connection's input has stopped, the connection fails, and then a heartbeat is due. A heartbeat
+// also waits behind a large frame, and would end a slow connection that is making progress.
 zmq::socket_t NewTcpSocket(zmq::context_t& context, zmq::socket_type type) {
   zmq::socket_t socket(context, type);
   socket.set(zmq::sockopt::linger, 0);
@@ -90,7 +89,7 @@ MonitoredSocket::MonitoredSocket(SocketSet* set, zmq::socket_type type, int even
     : PolledSocket(set, NewTcpSocket(set->context(), type)),
       events_(set, MonitorOf(set->context(), get(), events)) {}
 
-// ZeroMQ's thread would wait for ever to report an event that nobody can receive.
+// Stops the monitor, or ZeroMQ's thread would block forever on an event without a receiver.
 MonitoredSocket::~MonitoredSocket() { (void)zmq_socket_monitor(get().handle(), nullptr, 0); }
 
 std::optional<ConnectionEvent> MonitoredSocket::NextEvent() {

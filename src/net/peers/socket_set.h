@@ -1,7 +1,7 @@
 #pragma once
-// The ZeroMQ sockets of the links between nodes: their context, and one descriptor on which the event
-// loop waits for all of them. A receive that finds nothing costs system calls, so a socket is asked
-// only if its own descriptor (ZMQ_FD) has signalled, or if a send may have consumed that signal.
+// The ZeroMQ sockets of the links between nodes: their context, and one descriptor on which the
+// event loop waits for all of them. An empty receive costs system calls, so a socket is read only
+// if its own descriptor (ZMQ_FD) has signalled, or if a send may have consumed that signal.
 
 #include <cstdint>
 #include <memory>
@@ -15,15 +15,15 @@ namespace cairn::net {
 
 class SocketSet {
  public:
-  /// Other if the system has no room for ZeroMQ's descriptors.
+  /// Returns kOther if the system can't provide ZeroMQ's descriptors.
   static Result<std::unique_ptr<SocketSet>> Open();
   ~SocketSet();
   SocketSet(const SocketSet&) = delete;
   SocketSet& operator=(const SocketSet&) = delete;
 
-  /// Readable while a socket signals.
+  /// Returns a descriptor that is readable while any socket is signalling.
   [[nodiscard]] int descriptor() const { return epoll_; }
-  /// Marks the sockets that signal.
+  /// Marks the sockets that are signalling. Does not block.
   void Look() const;
   [[nodiscard]] zmq::context_t& context() { return context_; }
 
@@ -34,7 +34,7 @@ class SocketSet {
   int epoll_;
 };
 
-/// A socket of a set, which must outlive it. No call blocks.
+/// A socket that is registered with a SocketSet, which must outlive it. No call blocks.
 class PolledSocket {
  public:
   /// Throws zmq::error_t, as cppzmq's constructors do.
@@ -44,13 +44,13 @@ class PolledSocket {
   PolledSocket& operator=(const PolledSocket&) = delete;
 
   [[nodiscard]] zmq::socket_t& get() { return socket_; }
-  /// Whether the socket has signalled since Receive last found nothing.
+  /// Returns whether the socket has signalled since Receive last found nothing.
   [[nodiscard]] bool signalled() const { return signalled_; }
-  /// The same, or a send may have consumed the signal.
+  /// Returns whether the socket has signalled, or a send may have consumed the signal.
   [[nodiscard]] bool MayReceive() const { return signalled_ || sent_; }
-  /// False if there is no frame.
+  /// Returns false if there is no frame.
   [[nodiscard]] bool Receive(zmq::message_t& frame);
-  /// As TrySend.
+  /// Returns false if the connection is down or its queue is full.
   [[nodiscard]] bool Send(zmq::message_t& frame, bool more = false);
 
  private:
@@ -63,16 +63,16 @@ class PolledSocket {
   bool sent_ = false;
 };
 
-/// A socket for TCP that reports what happens to its connections.
+/// A TCP socket that also reports its connection events.
 class MonitoredSocket : public PolledSocket {
  public:
-  /// `events`: a sum of ZMQ_EVENT_…. Throws zmq::error_t.
+  /// `events` is a mask of ZMQ_EVENT_* flags. Throws zmq::error_t.
   MonitoredSocket(SocketSet* set, zmq::socket_type type, int events);
   ~MonitoredSocket();
 
   [[nodiscard]] bool MayHaveEvent() const { return events_.MayReceive(); }
   [[nodiscard]] std::optional<ConnectionEvent> NextEvent();
-  /// Makes NextEvent also find the events that have come since the set's last Look.
+  /// Makes NextEvent also find the events that have arrived since the set's last Poll.
   void ExpectEvents() { events_.signalled_ = true; }
 
  private:

@@ -14,9 +14,9 @@ namespace {
 constexpr const char* kUnknownAddress = "an unknown address";
 // Both lanes of eight peers may connect at the same time.
 constexpr std::size_t kFewestStrangers = 16;
-// Strangers may take this part of the files that the process may open.
+// Unauthenticated connections may use this fraction of the process's limit on open files.
 constexpr std::size_t kStrangersPart = 8;
-// An incomplete frame is slow after the first time, and stalled after the second time without progress.
+// An incomplete frame is slow once it has progressed for 20 ms, and stalled after 2 s of silence.
 constexpr Micros kSlowFrame = 20'000;
 constexpr Micros kStalledFrame = 2 * kSecond;
 
@@ -26,7 +26,7 @@ Visitors::Visitors(std::uint16_t port)
     : port_(port),
       most_strangers_(std::clamp(FileLimit() / kStrangersPart, kFewestStrangers, kMostStrangers)) {}
 
-// ZeroMQ's reports come late: the descriptor may be closed, or stand for something else by now.
+// ZeroMQ's events arrive late, so the descriptor may already be closed or reused.
 Visitors::Visitor Visitors::Identify(int fd) const {
   sockaddr_storage own{};
   sockaddr_storage other{};

@@ -9,7 +9,7 @@ namespace cairn::net {
 namespace {
 
 constexpr int kRequestsALook = 64;
-// The frames of a request: version, id, domain, address, routing id, mechanism; for CURVE the key.
+// A request's frames are: version, id, domain, address, routing id, mechanism, and a CURVE key.
 constexpr std::size_t kRequestId = 1;
 constexpr std::size_t kRequestAddress = 3;
 constexpr std::size_t kRequestKey = 6;
@@ -46,7 +46,7 @@ void ZapHandler::Answer(const std::function<bool()>& is_closed) {
     request.resize(kRequestKey + 1);
     const std::optional<std::string> user =
         is_closed() ? std::nullopt : Judge(request[kRequestAddress], request[kRequestKey]);
-    // Version, id, status, its text, User-Id, metadata.
+    // A reply's frames are: version, id, status code, status text, User-Id, metadata.
     const std::array<std::string, 6> reply = {"1.0", request[kRequestId], user ? "200" : "400",
                                               "",    user.value_or(""),   ""};
     for (const std::string& part : reply) {
@@ -63,7 +63,7 @@ std::optional<std::string> ZapHandler::Judge(const std::string& address,
   }
   keys::PublicKey key;
   if (credential.size() != key.bytes.size()) {
-    return std::nullopt;  // it began its handshake with a ROUTER that had no keys
+    return std::nullopt;  // The handshake began on a ROUTER that had no keys.
   }
   std::ranges::copy(credential, key.bytes.begin());
   if (OwnerOf(key.Text()) == 0) {

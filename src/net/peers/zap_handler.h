@@ -1,10 +1,10 @@
 #pragma once
-// Decides whom a node's ROUTER admits. ZeroMQ runs the handshake, and asks this handler at its end
-// (ZAP, rfc.zeromq.org/spec/27). The answer names the key; ZeroMQ attaches that name to every frame of
-// the connection as its User-Id. So a key that is no longer admitted counts for no further frame.
+// Decides which connections a node's ROUTER admits. ZeroMQ runs the handshake and then consults
+// this handler (ZAP, rfc.zeromq.org/spec/27). The reply names the key, and ZeroMQ attaches that
+// name to every frame of the connection as its User-Id. So revoking a key affects the next frame.
 //
-// Links without keys pass the handler, too. That makes ZeroMQ refuse versions of ZMTP before 3. And a
-// node that is held up admits nobody, so its peers can't renew their credit by connecting again.
+// Links without keys also pass through the handler, which makes ZeroMQ refuse ZMTP before version
+// 3. And because a stalled node admits nobody, its peers can't renew their credit by reconnecting.
 
 #include <functional>
 #include <map>
@@ -21,23 +21,23 @@ namespace cairn::net {
 class ZapHandler {
  public:
   using Owners = std::map<keys::PublicKey, NodeId>;
-  /// Gets the IP address and the proved key of somebody who is refused.
+  /// Gets the IP address and the authenticated key of a refused connection.
   using Denied = std::function<void(const std::string& remote, const keys::PublicKey& key)>;
 
-  /// Throws zmq::error_t. A set can have one handler.
+  /// Throws zmq::error_t. A SocketSet can have only one handler.
   ZapHandler(SocketSet* sockets, Denied denied);
 
-  /// From now on only these keys are admitted. Nothing: everybody is.
+  /// Admits only these keys from now on; nullopt admits everybody.
   void Admit(const std::optional<Owners>& owners);
-  /// The node whose key has this User-Id; 0 if the key is not admitted.
+  /// Returns the node whose key has this User-Id, or 0 if the key is not admitted.
   [[nodiscard]] NodeId OwnerOf(std::string_view user) const;
   [[nodiscard]] bool MayReceive() const { return socket_.MayReceive(); }
-  /// Answers a bounded number of requests. It calls `is_closed` after it has received each request. If that
-  /// returns true, it refuses the request and reports nothing.
+  /// Answers a bounded number of requests. Calls `should_refuse` after receiving each request, and
+  /// silently refuses the request if the result is true.
   void Answer(const std::function<bool()>& is_closed);
 
  private:
-  /// The User-Id; nothing if the connection is refused.
+  /// Returns the User-Id, or nullopt if the connection is refused.
   [[nodiscard]] std::optional<std::string> Judge(const std::string& address,
                                                  const std::string& credential) const;
 

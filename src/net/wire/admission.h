@@ -1,5 +1,5 @@
 #pragma once
-// Whom a port admits. Without keys in the cluster file there is no admission: then nothing is
+// The keys that a port admits. If the cluster file has no keys, a port has no Admission: nothing is
 // encrypted, and local_user.h decides who is served.
 
 #include <optional>
@@ -11,14 +11,15 @@
 namespace cairn::net {
 
 struct Admission {
-  keys::LinkKeys own;               ///< This node's, which the others know.
-  std::set<keys::PublicKey> known;  ///< Who proves that he holds one of these is admitted.
-  bool plain = false;               ///< Links without keys are accepted, too.
-  /// Tells those who are refused why. ZeroMQ's sockets then give up.
+  keys::LinkKeys own;               ///< This node's key pair.
+  std::set<keys::PublicKey> known;  ///< The admitted keys.
+  bool plain = false;               ///< Also accepts links without keys.
+  /// Sends an ERROR command to a refused client, which stops a ZeroMQ socket from retrying.
   bool says_why = false;
 };
 
-/// Says who was not admitted. `port`: "client port". `key`: the one that was proved, if any.
+/// Returns the log line for a refused connection. `port` is a name such as "client port", and `key`
+/// is the key that the other side has proved, if any.
 [[nodiscard]] std::string DeniedText(const std::string& remote, const std::string& port,
                                      const std::optional<keys::PublicKey>& key);
 

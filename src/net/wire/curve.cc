@@ -101,9 +101,9 @@ std::string CurveServer::Welcome(std::string_view hello) {
   session_ = keys::NewLinkKeys();
   if (crypto_box_beforenm(shared_.bytes.data(), client_.data(), session_.secret.bytes.data()) !=
       0) {
-    return {};  // a key that would make the shared one known to all
+    return {};  // A weak client key would make the shared key predictable.
   }
-  // The cookie would hold this state if the server kept none until INITIATE; it does keep it.
+  // The cookie is left empty, because this server keeps its state until INITIATE.
   std::array<std::uint8_t, 32 + kCookie> content{};
   std::ranges::copy(session_.public_key.bytes, content.begin());
   std::string random(kLongNonce, '\0');
@@ -134,8 +134,8 @@ std::optional<keys::PublicKey> CurveServer::Identify(std::string_view initiate) 
   received_ = NumberOf(number);
   keys::PublicKey client;
   std::copy_n(open, client.bytes.size(), client.bytes.begin());
-  // The vouch: the client's lasting key says that the key of this connection is its own, and that
-  // it means this server. So no server can pass itself off as its client elsewhere.
+  // The vouch binds the client's permanent key to its ephemeral key and to this server, so that a
+  // server can't impersonate its client elsewhere.
   std::array<std::uint8_t, 64> vouch;
   const Nonce nonce = NonceOf("VOUCH---", Text(open + 32, kLongNonce));
   const bool right =

@@ -1,12 +1,12 @@
 #pragma once
-// The server's side of CurveZMQ (rfc.zeromq.org/spec/26), for the client port: it proves the keys of
-// both sides, and encrypts and authenticates every message.
-// It has no socket and knows no frames: commands go in and out.
+// The server side of CurveZMQ (rfc.zeromq.org/spec/26) for the client port. It authenticates both
+// sides' keys, and encrypts and authenticates every message. It handles only command bodies; the
+// caller does the framing and the I/O.
 //
-//   client   HELLO      proves that it knows this node's public key
-//   server   WELCOME    a key for this connection alone, so that nothing recorded can be replayed
+//   client   HELLO      proves that the client knows this node's public key
+//   server   WELCOME    carries a key for this connection only, which prevents replays
 //   client   INITIATE   proves the client's own key
-//   server   READY      from here on, each message is sealed and numbered
+//   server   READY      all later messages are sealed (encrypted) and numbered
 
 #include <array>
 #include <cstddef>
@@ -19,32 +19,32 @@
 
 namespace cairn::net {
 
-/// A sealed message has this much before its content: name, number, authenticator, flags.
+/// The bytes that precede the content of a sealed message: name, nonce, authenticator and flags.
 inline constexpr std::size_t kSealBytes = 8 + 8 + 16 + 1;
 
 class CurveServer {
  public:
   explicit CurveServer(const keys::LinkKeys& own) : own_(own) {}
 
-  /// The WELCOME for a HELLO; empty if the client does not know this node's key.
+  /// Returns the WELCOME for a HELLO, or "" if the HELLO is invalid or meant for another key.
   [[nodiscard]] std::string Welcome(std::string_view hello);
-  /// The key that an INITIATE proves; nothing if it proves none. Requires: Welcome succeeded.
+  /// Returns the client key that an INITIATE proves, or nullopt. Requires: Welcome succeeded.
   [[nodiscard]] std::optional<keys::PublicKey> Identify(std::string_view initiate);
-  /// The READY with this metadata. Requires: Identify succeeded.
+  /// Returns the READY command with this metadata. Requires: Identify succeeded.
   [[nodiscard]] std::string Ready(std::string_view metadata);
 
-  /// Seals a message in place: kSealBytes, of which the last one holds the flags, and `bytes` of
-  /// content. Requires, as Open: the introduction has succeeded.
+  /// Encrypts a message in place. `message` has kSealBytes, the last of which holds the flags, and
+  /// then `bytes` of content. Like Open, requires a completed handshake.
   void Seal(std::uint8_t* message, std::size_t bytes);
-  /// Opens a message in place. Returns its flags and content; empty if it is false, or old.
+  /// Decrypts a message in place. Returns its flags and content, or "" if it is forged or replayed.
   [[nodiscard]] std::string_view Open(char* message, std::size_t size);
 
  private:
   // Each secret is a SecretKey, so that it is wiped when the connection ends.
   keys::LinkKeys own_;
-  keys::LinkKeys session_;                 // of this connection
-  std::array<std::uint8_t, 32> client_{};  // the client's key of this connection
-  keys::SecretKey shared_;                 // derived from the keys of this connection
+  keys::LinkKeys session_;  // this side's ephemeral keys
+  std::array<std::uint8_t, 32> client_{};
+  keys::SecretKey shared_;  // derived from both ephemeral keys
   std::uint64_t sent_ = 0;
   std::uint64_t received_ = 0;
 };

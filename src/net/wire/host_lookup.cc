@@ -28,7 +28,7 @@ struct HostLookup::Shared {
   std::mutex mutex;
   std::condition_variable done;
   bool busy = false;
-  bool has_ended = false;  // At least one attempt has.
+  bool has_ended = false;  // At least one lookup has ended.
   Result<std::string> found = Status::Unavailable("the address is being looked up");
 };
 
@@ -56,7 +56,7 @@ bool HostLookup::IsPending() const {
 
 bool HostLookup::Start() const {
   try {
-    // It may outlive this object, and even the process need not wait for it.
+    // The thread is detached, so that neither the destructor nor the process's exit waits for it.
     std::thread([shared = shared_, host = host_] {
       Result<std::string> found = ResolveAddress(host);
       const std::lock_guard lock(shared->mutex);
@@ -69,7 +69,7 @@ bool HostLookup::Start() const {
     }).detach();
     return true;
   } catch (const std::system_error&) {
-    return false;  // there are too many threads
+    return false;
   }
 }
 

@@ -1,6 +1,6 @@
 #pragma once
-// Finds the IP address of a host without blocking: a name server may take seconds to answer. A name is
-// looked up again from time to time, because its address may change.
+// Resolves a host name on a background thread, because a name server may take seconds to answer.
+// The name is resolved again from time to time, because its address may change.
 
 #include <chrono>
 #include <memory>
@@ -14,21 +14,21 @@ class HostLookup {
  public:
   explicit HostLookup(std::string host);
 
-  /// The address that was found last; while none was, why. Starts another attempt if the last one is old,
-  /// and waits for its end for `patience` at most.
+  /// Returns the latest address, or the last error if no lookup has succeeded (kUnavailable during
+  /// the first). Starts a new lookup if the last is over 1 s old, and waits up to `timeout` for it.
   [[nodiscard]] Result<std::string> Address(std::chrono::milliseconds patience = {});
-  /// True until the first attempt has ended.
+  /// Returns whether the first lookup is in progress.
   [[nodiscard]] bool IsPending() const;
 
  private:
   struct Shared;
 
-  /// False if that is not possible now.
+  /// Starts the lookup thread. Returns false if no thread can be created.
   [[nodiscard]] bool Start() const;
 
   std::string host_;
   bool is_address_;
-  std::shared_ptr<Shared> shared_;  // with the thread that looks it up
+  std::shared_ptr<Shared> shared_;  // shared with the lookup thread
   std::chrono::steady_clock::time_point began_;
 };
 

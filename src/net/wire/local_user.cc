@@ -27,8 +27,8 @@ namespace {
 constexpr std::uint32_t kLoopbackInterface = 1;
 constexpr uid_t kDefaultOverflowUser = 65534;
 
-/// Returns the id that Linux reports for all users whom this process's user namespace does not map, or
-/// nothing if the namespace maps all users.
+/// Returns the id that Linux reports for all users whom this process's user namespace does not map,
+/// or nullopt if the namespace maps all users.
 std::optional<uid_t> ReadUnmappedUser() {
   std::uint64_t inside = 0;
   std::uint64_t outside = 0;
@@ -54,10 +54,10 @@ Status SockDiagFailure(int error) {
                                        : "sock_diag: " + std::generic_category().message(error));
 }
 
-/// Returns the owner of the socket at `source` that is connected to `target`, or that listens if `target` is
-/// all zeros. Returns kUnavailable if that socket is closed. Linux itself resolves IPv4-mapped addresses.
+/// Returns the owner of the socket at `source` that is connected to `target`, or listens if that is
+/// all zeros. Returns kUnavailable if the socket is closed. Linux resolves IPv4-mapped addresses.
 Result<uid_t> OwnerOfSocket(const sockaddr_storage& source, const sockaddr_storage& target) {
-  // One socket serves the whole process, so that a lookup also works when descriptors are short.
+  // One socket serves the whole process, so that lookups still work when descriptors run out.
   static const int netlink = ::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
   static const int open_error = errno;
   static const std::optional<uid_t> unmapped = ReadUnmappedUser();
@@ -90,7 +90,7 @@ Result<uid_t> OwnerOfSocket(const sockaddr_storage& source, const sockaddr_stora
     };
   } reply{};
   const std::lock_guard lock(mutex);
-  // Linux queues its only reply before `send` returns. `recv` drops the attributes that follow the message.
+  // Linux queues its only reply before `send` returns. `recv` drops the trailing attributes.
   if (::send(netlink, &request, sizeof request, 0) < 0 ||
       ::recv(netlink, &reply, sizeof reply, MSG_DONTWAIT) < 0) {
     return SockDiagFailure(errno);
@@ -98,8 +98,8 @@ Result<uid_t> OwnerOfSocket(const sockaddr_storage& source, const sockaddr_stora
   if (reply.header.nlmsg_type != SOCK_DIAG_BY_FAMILY) {
     return SockDiagFailure(-reply.failure.error);
   }
-  // A socket that no process holds has no inode, and may appear as root's. If the socket is gone, Linux
-  // returns any listener at its address instead.
+  // A socket that no process holds has no inode, and may appear as root's. If the socket is gone,
+  // Linux returns any listener at its address instead.
   if (reply.found.idiag_inode == 0 || reply.found.id.idiag_dport != id.idiag_dport) {
     return Status::Unavailable("the other side has closed the connection");
   }

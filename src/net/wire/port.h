@@ -1,5 +1,5 @@
 #pragma once
-// The interface of a port that receives, as a node's event loop uses it, whatever its protocol.
+// The interface through which a node's event loop drives a listening port of any protocol.
 
 #include <cstddef>
 #include <cstdint>
@@ -8,7 +8,7 @@
 
 namespace cairn::net {
 
-/// What passes a port: bytes since the start, and the connections that are open now.
+/// A port's statistics: the bytes since the start, and the connections that are open now.
 struct Traffic {
   std::uint64_t received = 0;
   std::uint64_t sent = 0;
@@ -26,24 +26,25 @@ class Port {
  public:
   virtual ~Port() = default;
 
-  /// Readable when Look has something to do.
+  /// Returns a descriptor that is readable when Poll has work.
   [[nodiscard]] virtual int descriptor() const = 0;
-  /// Whether a message may be ready that was already read from the system.
+  /// Returns whether a message may be available even though the descriptor is not readable.
   [[nodiscard]] virtual bool MayReceive() = 0;
-  /// Reads what the system has for this port.
+  /// Processes the port's pending I/O events, without blocking.
   virtual void Look() = 0;
-  /// Closes connections that are silent for too long, and the like. Must be called regularly.
+  /// Does periodic work, such as closing timed-out connections. Must be called regularly.
   virtual void Tend() = 0;
-  /// Keeps the other sides from closing the connections while the loop is held up. Another thread
-  /// may call it while the loop calls nothing.
+  /// Keeps the other sides from closing their connections while the loop is stalled. Another thread
+  /// may call this as long as the loop calls no method of the port.
   virtual void StayAlive() = 0;
   /// Sends the messages that were held back to share a frame.
   virtual void Flush() {}
   [[nodiscard]] virtual Traffic traffic() const = 0;
 };
 
-/// Flushes all ports. Then waits until one of them has a message, one of `fds` is readable, or
-/// `timeout_ms` have passed (-1: no limit). It may end early. Returns whether one of `fds` is readable.
+/// Flushes all ports, and waits until one has a message, one of `fds` is readable, or `timeout_ms`
+/// have passed (-1 means no limit). May wake up early. Then polls the ready ports and ticks all.
+/// Returns whether one of `fds` is readable.
 bool WaitFor(std::span<Port* const> ports, int timeout_ms, const std::vector<int>& fds);
 
 }  // namespace cairn::net

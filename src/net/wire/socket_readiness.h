@@ -1,9 +1,8 @@
 #pragma once
-// Tracks whether a ZeroMQ socket may have a message, without a check of the socket. Such a check
-// takes a system call or two, and in a loop over many sockets most checks find nothing. The
-// socket's descriptor (ZMQ_FD) becomes readable when something comes. But that is reliable only
-// after a check that found nothing, and only until the next call on the socket, because each call
-// may consume the event that would have made the descriptor readable.
+// Tracks whether a ZeroMQ socket may have a message, without checking the socket. A check costs a
+// system call or two, and in a loop over many sockets most checks find nothing. The socket's
+// descriptor (ZMQ_FD) becomes readable when input arrives, but only while it is armed: from a check
+// that found nothing until the next call on the socket, since any call may consume the event.
 
 #include <cstdint>
 
@@ -15,11 +14,11 @@ class SocketReadiness {
   void Looked(bool found) { state_ = found ? State::kUnknown : State::kTells; }
   /// Call this after any other call on the socket.
   void Disturbed() { state_ = State::kUnknown; }
-  /// Whether the descriptor signals the next message. If not, the socket must be checked.
+  /// Returns whether the descriptor will signal the next message. If not, check the socket.
   [[nodiscard]] bool tells() const { return state_ != State::kUnknown; }
-  /// Call this after a wait for the descriptor that began while tells() was true.
+  /// Call this after a wait for the descriptor that began while is_armed() was true.
   void Waited(bool readable) { state_ = readable ? State::kUnknown : State::kSilent; }
-  /// True once after a wait that found the descriptor silent: then a check would find nothing.
+  /// Returns true once after a wait in which the descriptor did not signal: a check can be skipped.
   [[nodiscard]] bool TakeSilence() {
     const bool silent = state_ == State::kSilent;
     if (silent) {

@@ -1,7 +1,7 @@
 #pragma once
-// Connections that have not introduced themselves yet, by the address that they come from. If there are
-// too many, one has to go: the oldest of the address that has most of them, so that a flood from one
-// place costs the others nothing. Pure bookkeeping.
+// The unauthenticated connections of a port, grouped by source address. When there are too many,
+// the port evicts the oldest connection of the address that has the most, so that a flood from one
+// address does not affect the others. This class only keeps the ids; it has no sockets.
 
 #include <cstddef>
 #include <cstdint>
@@ -13,13 +13,13 @@ namespace cairn::net {
 
 class Strangers {
  public:
-  using Id = std::uint64_t;  // ascending with time
+  using Id = std::uint64_t;  // Newer connections must have higher ids.
 
   void Add(Id id, const std::string& address);
-  /// No effect if it is none.
+  /// No effect if the connection is not in the set.
   void Remove(Id id, const std::string& address);
   [[nodiscard]] std::size_t count() const { return count_; }
-  /// The one that has to go. Requires: there is one.
+  /// Returns the connection to evict. Requires: the set is not empty.
   [[nodiscard]] Id First() const;
 
  private:

@@ -18,9 +18,7 @@ namespace {
 
 // A thousand clients may connect at the same time.
 constexpr int kBacklog = 1024;
-// Bytes that the kernel queues for one connection; this process queues and counts the rest.
 constexpr int kKernelUnsent = 128 * 1024;
-// Seconds.
 constexpr int kAliveAfter = 5;
 constexpr int kAliveEvery = 2;
 constexpr int kAliveTries = 3;
@@ -34,7 +32,7 @@ struct FreeAddress {
   void operator()(addrinfo* address) const { ::freeaddrinfo(address); }
 };
 
-// Null if `address` is no IP address.
+// Returns null if `address` is not a numeric IP address.
 std::unique_ptr<addrinfo, FreeAddress> AddressOf(const std::string& address, std::uint16_t port) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
@@ -58,7 +56,7 @@ int Abandon(int fd) {
   return -1;
 }
 
-// Returns -1 and sets errno if that fails.
+// Returns -1 and sets errno on failure.
 int Listening(const std::string& address, std::uint16_t port) {
   const auto at = AddressOf(address, port);
   if (at == nullptr) {

@@ -1,5 +1,5 @@
 #pragma once
-// Kernel sockets: a listening socket, and the options and addresses of connections.
+// Helpers for plain TCP sockets: listening, connecting, options, counters and addresses.
 
 #include <sys/socket.h>
 
@@ -11,37 +11,37 @@
 
 namespace cairn::net {
 
-/// Returns a non-blocking listening socket. Other, with the address and what to do, if that fails.
-/// `setting` names what to change in the cluster file ("peer_port").
+/// Returns a non-blocking listening socket, or kOther with the address and advice. `setting` is the
+/// port's name in the cluster file, such as "peer_port", for the error message.
 [[nodiscard]] Result<int> ListenAt(const std::string& host, std::uint16_t port,
                                    const std::string& setting);
-/// Returns a non-blocking socket that has begun to connect, or -1. If the connection fails, so does the first send.
+/// Returns a non-blocking socket that has begun to connect, or -1. The first send reports failure.
 [[nodiscard]] int StartConnection(const std::string& host, std::uint16_t port);
-/// Sets options: small messages are sent at once, and a peer that disappears silently is detected.
+/// Sets TCP_NODELAY, and the keep-alive and timeout options that detect a vanished peer.
 void TuneConnection(int fd);
-/// So many bytes show that a transfer advances. The pings of a second and their answers are fewer.
+/// The bytes that count as progress of a transfer. One second's pings and pongs are fewer.
 inline constexpr std::uint64_t kProgressBytes = 512;
 struct TcpCounters {
   std::uint64_t received = 0;      ///< Bytes that have arrived.
   std::uint64_t acknowledged = 0;  ///< Bytes that the other side's kernel has confirmed.
   std::uint32_t round_trip = 0;    ///< Microseconds.
 };
-/// Returns the kernel's counters for a connection, or zeros if `fd` is no connection or the system has
-/// no counters, as under qemu-user.
+/// Returns the kernel's counters for a connection, or zeros if `fd` is not a connection or the
+/// system has no counters, as under qemu-user.
 [[nodiscard]] TcpCounters CountersOf(int fd);
-/// The kernel queues little unsent data for the connection, so that the caller can count the rest.
+/// Limits the unsent data in the kernel to 128 KiB, so that the caller can account for the rest.
 void QueueLittle(int fd);
-/// The port of an IP address; 0 for an address of another family.
+/// Returns the port of an IP address, or 0 for an address of another family.
 [[nodiscard]] std::uint16_t PortOf(const sockaddr_storage& address);
-/// An IP address as text for people.
+/// Returns the IP address in numeric form, or "an unknown address".
 [[nodiscard]] std::string AddressText(const sockaddr_storage& address, socklen_t size);
-/// The same with the port: "address:port".
+/// Returns "address:port".
 [[nodiscard]] std::string EndpointText(const sockaddr_storage& address, socklen_t size);
 
 /// Raises this process's limit on open files as far as the system allows, because each connection
-/// takes one. It is no error if that fails.
+/// needs a descriptor. Ignores failure.
 void RaiseFileLimit();
-/// How many files this process may have open now.
+/// Returns this process's current limit on open files.
 [[nodiscard]] std::size_t FileLimit();
 
 }  // namespace cairn::net

@@ -22,29 +22,28 @@ using namespace std::chrono_literals;
 constexpr int kEventsALook = 256;
 // Bounds the work of one Receive if many connections have no complete message.
 constexpr int kLooksAReceive = 256;
-// Bytes of memory that a connection may use even if memory is short.
+// A connection may use this much even under memory pressure.
 constexpr std::size_t kFree = std::size_t{32} * 1024;
 constexpr auto kHandshake = 5s;
-// Answers to introductions in one turn. Each takes about 0.1 ms, because it multiplies on a curve.
+// Each reply takes about 0.1 ms of elliptic-curve arithmetic.
 constexpr std::size_t kAnswersATurn = 20;
-// The time that kStride bytes may take is kPatience, because a distant client may be slow. It is
-// kShortPatience while memory is short, because then a slow connection hinders the others.
+// Each step of a transfer may take kStallTimeout, because a distant client may be slow. Under
+// memory pressure a slow connection hinders the others, so kPressureStallTimeout applies.
 constexpr std::size_t kStride = std::size_t{64} * 1024;
 constexpr auto kPatience = 30s;
 constexpr auto kShortPatience = 1s;
 constexpr auto kTendEvery = 100ms;
 
 constexpr int kAcceptsALook = 64;
-// Connections that have not introduced themselves. Beyond that number a new one takes the place of one
-// that has had kNewFor for it.
+// Above this limit, a new connection replaces an unauthenticated one whose grace period is over.
 constexpr std::size_t kMostStrangers = 1024;
 constexpr auto kNewFor = 1s;
 
-// Bytes of queued data that one Look sends. Sending copies them.
+// Bounds the work of one Poll, because sending copies the bytes.
 constexpr std::size_t kSendALook = std::size_t{4} << 20;
 constexpr auto kPingEvery = 500ms;
-// A client's pings wait behind its slow frame, and a proxy hides TCP's acknowledgements. So the node
-// confirms the frame's progress with PONGs, of as many bytes as ConnectionWatch counts as progress.
+// A client's pings wait behind its slow frame, and a proxy hides TCP's acknowledgements. So the
+// node confirms the frame's progress with enough PONGs for ConnectionWatch to count as progress.
 constexpr auto kConfirmEvery = 250ms;
 
 }  // namespace
@@ -151,7 +150,7 @@ void Listener::Look() {
   const int count = ::epoll_wait(epoll_, events.data(), kEventsALook, 0);
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events[static_cast<std::size_t>(i)];
-    const std::uint64_t id = event.data.u64;  // a copy, for an epoll_event is not aligned
+    const std::uint64_t id = event.data.u64;  // copied, because epoll_event is packed
     if (id == 0) {
       Accept();
       continue;
@@ -289,7 +288,7 @@ Listener::Next Listener::Receive() {
   return Next::kNone;
 }
 
-// True if data was read.
+// Returns true if data was read.
 bool Listener::Read(Connection& connection) {
   const std::size_t has = connection.in.capacity();
   const std::size_t wants = connection.in.wanted();
@@ -329,7 +328,7 @@ bool Listener::Read(Connection& connection) {
   return false;
 }
 
-// --- time
+// --- timeouts
 
 void Listener::Tend() {
   const auto now = std::chrono::steady_clock::now();
@@ -377,14 +376,14 @@ void Listener::Accept() {
     const int fd = ::accept4(socket_, reinterpret_cast<sockaddr*>(&address), &size,
                              SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd >= 0 && !MakeRoom()) {
-      ::close(fd);  // whoever it is will come again
+      ::close(fd);  // The client will retry.
       SetAccepting(false);
       return;
     }
     if (fd >= 0) {
       Admit(fd, AddressText(address, size));
     } else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
-      SetAccepting(false);  // else the descriptor would stay readable
+      SetAccepting(false);  // Otherwise the descriptor would stay readable.
       return;
     } else if (errno == EAGAIN) {
       return;
@@ -438,7 +437,7 @@ void Listener::SetAdmission(std::shared_ptr<const Admission> admission) {
 
 bool Listener::IsAdmitted(Connection& connection) const {
   if (!connection.in.open()) {
-    return false;  // it began to introduce itself to the old admission
+    return false;  // Its handshake began under the old admission.
   }
   const std::optional<keys::PublicKey>& key = connection.in.key();
   return key ? admission_ != nullptr && admission_->known.contains(*key)
@@ -497,12 +496,12 @@ void Listener::SendSome(Connection& connection) {
 
 void Listener::SendNow(Connection& connection, std::string_view bytes) {
   if (!connection.out.empty()) {
-    return;  // a frame may be half sent, and is a sign of life itself
+    return;  // A frame may be half sent, and proves liveness anyway.
   }
   const ssize_t count =
       ::send(connection.fd, bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
   if (count >= 0 && static_cast<std::size_t>(count) != bytes.size()) {
-    Doom(connection);  // if even so few bytes don't fit, the connection is stuck
+    Doom(connection);  // If even these few bytes don't fit, the connection is stuck.
   }
 }
 

@@ -1,23 +1,19 @@
 #pragma once
-// The client port, to which anybody may connect with ZeroMQ's protocol. It keeps the connections, the
-// data that they send, and the data that is still to be sent to them. The bytes are bounded for each
-// connection and for all of them together. One thread owns it; no call blocks.
+// The client port, which accepts ZeroMQ's protocol (ZMTP) from anybody. It owns the connections and
+// their input and output buffers, and bounds that memory per connection and in total. One thread
+// owns a Listener; no call blocks.
 //
-// It is no ROUTER socket of libzmq, as the peer port is, because clients are not trusted as nodes are. A
-// ROUTER can't bound a message of many frames, stop reading from one connection, or take
+// Unlike the peer port, it does not use libzmq's ROUTER, because clients are less trusted than
+// nodes. A ROUTER can't bound a multipart message, stop reading from one connection, or accept
 // clients with and without keys at the same time.
 //
-// Connections take turns: after each message another connection with a message is served. A
-// connection is not read from if it is paused, or if there is no memory for its frame; then the
-// kernel makes the other side wait. When memory is short, a connection that holds much of it and
-// makes slow progress is closed, so that others can go on.
+// Connections are served round-robin, one message each. A connection is not read while it is paused
+// or there is no memory for its frame, so TCP slows its sender down. Under memory pressure, a
+// connection that holds much memory and makes slow progress is closed, so that others can continue.
 //
-// With an admission, a connection must prove a known key before its first message. That costs
-// processor time, so only a bounded number of introductions goes on in one turn. Strangers are closed
-// before all others when connections run out.
-//
-// Files: listener.cc (incoming data), listener_accept.cc (new connections),
-// listener_send.cc (outgoing data).
+// With an Admission, a connection must prove a known key before its first message. That costs CPU
+// time, so the handshake steps per turn are limited. At the connection limit, unauthenticated
+// connections are closed first.
 
 #include <chrono>
 #include <cstddef>
@@ -41,84 +37,84 @@ namespace cairn::net {
 
 class Listener {
  public:
-  /// Identifies a connection and is never reused; 0: none.
+  /// Identifies a connection. Ids are never reused; 0 means none.
   using Id = std::uint64_t;
   struct Bounds {
     std::size_t max_frame_bytes = 0;  ///< A connection that sends a larger frame is closed.
-    /// Bytes of memory for incoming data of all connections. A frame that does not fit into the
-    /// rest of it waits.
+    /// The memory for the input of all connections. A frame that does not fit waits.
     std::size_t most_held = 0;
-    /// Bytes that are queued for all connections. Memory counts as short from half of it on. The
-    /// caller decides whether to send more.
+    /// The queued output of all connections. Memory pressure begins at half of this. Send does not
+    /// enforce the limit; the caller decides whether to send more.
     std::size_t most_unsent = 0;
-    /// When a further connection comes, the one that has been silent for longest is closed.
+    /// At this limit, a new connection evicts an unauthenticated one, or else the longest idle.
     std::size_t most_connections = 0;
   };
 
-  /// Starts to listen. Other, with the address and what to do, if that fails. `setting` names what
-  /// to change in the cluster file ("client_port").
+  /// Starts listening. Returns kOther, with the address and advice, on failure. `setting` is the
+  /// port's name in the cluster file, such as "client_port", for the error message.
   static Result<std::unique_ptr<Listener>> Open(const Bounds& bounds, const std::string& host,
                                                 std::uint16_t port, const std::string& setting);
   ~Listener();
   Listener(const Listener&) = delete;
   Listener& operator=(const Listener&) = delete;
 
-  /// From now on admits only these; closes the connections of all others. Null: admits everybody.
+  /// Replaces the admission; null admits everybody. Closes the connections that no longer qualify,
+  /// and those that are still in their handshake.
   void SetAdmission(std::shared_ptr<const Admission> admission);
-  /// Looks up the local user of each later connection that may come without a key. See access().
+  /// Looks up the local user of each future connection that may have no key. See access().
   void CheckUsers() { checks_users_ = true; }
 
-  /// Closes a connection and drops what is queued for it. No effect if it is closed.
+  /// Closes a connection and drops its queued output. No effect if it is already closed.
   void Close(Id id);
   void CloseAllExcept(std::span<const Id> spared);
 
-  /// Readable while Look has something to do.
+  /// Returns a descriptor that is readable while Poll has work.
   [[nodiscard]] int descriptor() const { return epoll_; }
   /// Handles the events of all connections, and continues to send queued data.
   void Look();
-  /// Closes connections that make no progress. The owner must call it regularly.
+  /// Resumes deferred handshakes and sends, and closes stalled connections. Call it once per turn.
   void Tend();
-  /// Continues to send what is queued, and sends a sign of life over every other connection, at a bounded
-  /// rate. Another thread may call it while the owner is held up and calls nothing.
+  /// Continues to send queued data, and pings the connections that have none, at a bounded rate.
+  /// Another thread may call this while the owner is stalled and calls no method.
   void StayAlive();
 
-  /// Whether Receive may find something without a Look.
+  /// Returns whether there may be work even without another Poll.
   [[nodiscard]] bool MayReceive() const {
     return !ready_.empty() || !sending_.empty() || !introductions_.empty();
   }
   enum class Next : std::uint8_t {
     kNone,     ///< There is no message.
-    kMessage,  ///< from(), body() … describe it until the next Receive, Look or Tend.
+    kMessage,  ///< The accessors below describe it until the next Receive, Poll or Tick.
     kRefused,  ///< A message had the wrong number of frames, and was dropped.
-    kDenied,   ///< Somebody was not admitted: remote(), and key() if he has one.
+    kDenied,   ///< A client was not admitted; see remote() and key().
   };
   [[nodiscard]] Next Receive();
   [[nodiscard]] Id from() const { return current_->id; }
   [[nodiscard]] std::string_view body() const { return current_->in.body(); }
   [[nodiscard]] bool delimited() const { return current_->in.delimited(); }
-  /// The key that the sender has proved; nothing if the connection is not encrypted.
+  /// Returns the key that the sender has proved, or nullopt if the connection is not encrypted.
   [[nodiscard]] const std::optional<keys::PublicKey>& key() const { return current_->in.key(); }
-  /// The result of CheckLocalUser if the sender has no key, and otherwise ok. The caller refuses the message.
+  /// Returns CheckLocalUser's result if the sender has no key, or else ok. The caller enforces it.
   [[nodiscard]] Status access() const { return key() ? Status::Ok() : current_->local_user; }
-  /// The address that the message came from, for people: an IP address.
+  /// Returns the sender's IP address, for log messages.
   [[nodiscard]] const std::string& remote() const { return current_->remote; }
 
-  /// Sends at once what the kernel accepts, and the rest later. False if the connection is closed.
+  /// Sends what the kernel accepts and queues the rest. Returns false if the connection is closed.
   bool Send(Id to, ZmtpFrame frame, bool delimited);
-  /// Bytes that are queued for the connection; 0 if it is closed.
+  /// Returns the bytes that are queued for the connection, or 0 if it is closed.
   [[nodiscard]] std::size_t unsent(Id to) const;
   [[nodiscard]] std::size_t unsent() const { return unsent_; }
-  /// Stops reading from the connection until it is no longer paused.
+  /// Stops or resumes reading from the connection.
   void Pause(Id id, bool paused);
-  /// Connections that were closed, or whose queue became empty, since the last call.
+  /// Returns the connections that have closed, or whose backlog has drained, since the last call.
   [[nodiscard]] std::vector<Id> TakeNews() { return std::exchange(news_, {}); }
   [[nodiscard]] bool Has(Id id) const { return connections_.contains(id); }
   [[nodiscard]] Traffic traffic() const { return {received_, sent_, connections_.size()}; }
 
  private:
   using Time = std::chrono::steady_clock::duration;  // by clock_
-  /// Progress of one direction: when its current stretch of kStride bytes began, and how many of
-  /// them have moved.
+  /// The progress of one direction: when the current step of kProgressStepBytes began, and how many
+  /// of its bytes have been transferred.
   struct Progress {
     Time since{};
     std::size_t bytes = 0;
@@ -137,20 +133,20 @@ class Listener {
     std::string remote;
     ZmtpReader in;
     Status local_user;
-    Time heard;  // when it connected, or last sent something
+    Time heard;  // the accept, or the last handshake step or message
     Progress coming;
-    Time confirmed{};       // when the incoming frame began, or its progress was last confirmed
+    Time confirmed{};       // start of the incoming frame, or its last confirmation
     bool readable = false;  // the kernel may have data
-    bool ends = false;      // the other side has closed it, after the data that the kernel has
+    bool ends = false;      // input may remain in the kernel
     bool queued = false;    // in ready_
     bool paused = false;
     bool starved = false;  // in starved_
-    bool doomed = false;   // in doomed_
+    bool doomed = false;   // in closing_
     std::deque<Frame> out;
     std::size_t unsent = 0;
     Progress going;
     bool blocked = false;  // the kernel accepts no more data
-    bool late = false;     // the kernel did not accept all of `out`
+    bool late = false;     // at any time since `output` was last empty
   };
 
   Listener(const Bounds& bounds, int socket, int epoll);
@@ -162,7 +158,7 @@ class Listener {
   void Release(Connection& connection);
   bool Read(Connection& connection);
   [[nodiscard]] bool IsAdmitted(Connection& connection) const;
-  /// False if the next connection must wait: there are too many strangers, and all of them are new.
+  /// Returns false if there are too many unauthenticated connections, but the next to evict is new.
   bool MakeRoom();
   void SendOn();
   void SendSome(Connection& connection);
@@ -183,18 +179,18 @@ class Listener {
   Connection* current_ = nullptr;
   std::shared_ptr<const Admission> admission_;
   Strangers strangers_;
-  std::size_t answers_ = 0;        // to introductions, in this turn
-  std::vector<Id> introductions_;  // wait for the next turn
+  std::size_t answers_ = 0;        // in this turn
+  std::vector<Id> introductions_;  // until the next turn
   std::deque<Id> ready_;
   std::deque<Id> starved_;
-  std::deque<Id> sending_;  // have more to send than one Look may send
+  std::deque<Id> sending_;  // writable again, with queued output
   std::vector<Id> doomed_;
   std::vector<Id> news_;
   std::size_t held_ = 0;
   std::size_t unsent_ = 0;
   std::uint64_t received_ = 0;
   std::uint64_t sent_ = 0;
-  // Stands still while the owner is held up, so that the owner's delays don't count against others.
+  // Stops while the owner is stalled, so that local delays don't count against the clients.
   Time clock_{};
   std::chrono::steady_clock::time_point last_look_;
   Time last_tend_{};

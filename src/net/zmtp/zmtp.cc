@@ -13,13 +13,13 @@ constexpr std::size_t kLongHead = 9;
 constexpr std::size_t kShortest = 255;
 // Enough for READY with a routing id, which is ignored.
 constexpr std::uint64_t kMaxCommandBytes = 1024;
-// Room before a body: for a sealed empty frame, the head of the next, and its seal.
+// Space before a body for an encrypted empty frame, and for the body's own header and seal.
 constexpr std::size_t kHeadroom = kShortHead + kSealBytes + kLongHead + kSealBytes;
 // Bytes that are read at once, unless a frame is known to be larger.
 constexpr std::size_t kReadBytes = std::size_t{16} * 1024;
 constexpr std::size_t kKept = 4 * kReadBytes;
 
-/// Writes the head of a frame with this many bytes before `body`, and returns where it begins.
+/// Writes the header for a body of `bytes` bytes just before `body`, and returns its start.
 std::uint8_t* PutHead(std::uint8_t* body, std::size_t bytes) {
   if (bytes <= kShortest) {
     *--body = static_cast<std::uint8_t>(bytes);
@@ -46,10 +46,10 @@ constexpr std::size_t kVersionAt = 10;
 constexpr std::size_t kMechanismAt = 12;
 constexpr std::size_t kMechanismBytes = 20;
 constexpr std::size_t kAsServerAt = 32;
-// With an admission, the rest of the greeting follows when the other side has said its mechanism.
+// With an admission, the rest of the greeting follows once the client has named its mechanism.
 constexpr std::size_t kOpeningBytes = kVersionAt + 1;
 constexpr std::size_t kMaxPingContext = 16;
-// As RFC 27 numbers the reasons of a refusal: the key is unknown; the hello can't be read.
+// RFC 27's status codes for a refusal: the key is unknown, or the HELLO can't be decrypted.
 constexpr std::string_view kUnknownKey = "400";
 constexpr std::string_view kWrongServerKey = "500";
 constexpr std::string_view kRouter("\x0bSocket-Type\0\0\0\6ROUTER", 22);
@@ -78,7 +78,7 @@ std::string Command(std::string_view name, std::string_view data, CurveServer* c
   sealed += body;
   curve->Seal(reinterpret_cast<std::uint8_t*>(sealed.data()), body.size());
   std::string frame = CommandFrame(sealed);
-  frame[0] = 0;  // outside of the seal it looks like any message
+  frame[0] = 0;  // An encrypted command is framed like any message.
   return frame;
 }
 
@@ -141,7 +141,7 @@ ZmtpReader::Head ZmtpReader::HeadOf() const {
 }
 
 std::size_t ZmtpReader::wanted(std::size_t at_least) const {
-  // Until the other side has introduced itself, it gets little memory.
+  // A client gets little memory until its handshake is complete.
   std::size_t bytes = held() + (state_ == State::kOpen ? kReadBytes : 2 * kMaxCommandBytes);
   if (state_ == State::kOpen) {
     if (const Head head = HeadOf(); head.size > 0 && head.body <= most_bytes()) {
@@ -230,7 +230,7 @@ ZmtpReader::Next ZmtpReader::TakeFrame(std::uint8_t flags) {
   if (box == nullptr) {
     return (flags & kFrameCommand) != 0 ? TakeCommand() : TakePart((flags & kFrameMore) != 0);
   }
-  // The bytes lie in this reader's own memory.
+  // Decrypts in place: `body_` points into this reader's own buffer.
   const std::string_view opened =
       box->Open(memory_.get() + (body_.data() - memory_.get()), body_.size());
   if (opened.empty() || (flags & (kFrameCommand | kFrameMore)) != 0) {
@@ -272,7 +272,7 @@ std::string ZmtpPong(std::string_view context, CurveServer* curve) {
 
 ZmtpReader::Next ZmtpReader::TakeGreeting() {
   const std::string_view in = bytes();
-  // The length between these two bytes is for versions before 3.
+  // Bytes 1 to 8 hold a length that only versions before 3 use.
   if ((!in.empty() && in[0] != '\xff') || (in.size() > 9 && (in[9] & 1) == 0) ||
       (in.size() > kVersionAt && static_cast<std::uint8_t>(in[kVersionAt]) < 3)) {
     return Break();

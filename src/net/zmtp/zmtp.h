@@ -1,13 +1,13 @@
 #pragma once
-// The part of ZMTP 3 (rfc.zeromq.org/spec/23 and 37) that the client port needs: it accepts connections
-// from DEALERs and REQs. It has no socket: bytes go in, messages come out. listener.h says why the port
-// does not use libzmq.
+// The subset of ZMTP 3 (rfc.zeromq.org/spec/23 and 37) that the client port needs to serve DEALER
+// and REQ sockets. It parses and encodes bytes, and does no I/O. listener.h explains why the port
+// does not use libzmq. A message has one of two layouts:
 //
 //   body                from a DEALER
-//   empty | body        from a REQ: the reply needs the empty frame too
+//   empty | body        from a REQ ("delimited"): the reply needs the empty frame too
 //
-// Messages with other frames are discarded, however many frames they have. If the port has an
-// admission, the other side must prove a known key first, and all frames are sealed (curve.h).
+// Any other message is discarded, however many frames it has. If the port has an Admission, the
+// client must first prove a known key, and all frames are encrypted (net/wire/curve.h).
 
 #include <cstddef>
 #include <cstdint>
@@ -22,30 +22,30 @@
 
 namespace cairn::net {
 
-// The flags of a frame, and those of a sealed message, inside of its seal.
+// The flags in a frame's header, and the flags inside an encrypted message.
 inline constexpr std::uint8_t kFrameMore = 1;
 inline constexpr std::uint8_t kFrameLong = 2;
 inline constexpr std::uint8_t kFrameCommand = 4;
 inline constexpr std::uint8_t kSealedMore = 1;
 inline constexpr std::uint8_t kSealedCommand = 2;
 
-/// What the bound side sends first. Without an admission: the greeting (mechanism NULL) and READY.
-/// With one, only the beginning of the greeting: the other side says first whether it has a key.
+/// Returns the first bytes that the server sends: the greeting (mechanism NULL) and READY. With an
+/// admission, returns only the start of the greeting, because the client chooses the mechanism.
 [[nodiscard]] std::string ZmtpGreeting(bool has_admission = false);
-/// A ping. The other side answers it, and counts it as a sign of life. `curve` seals it; null: the
-/// connection is not encrypted.
+/// Returns a PING, which the client answers and counts as proof of liveness. `curve` encrypts the
+/// command; it is null on an unencrypted connection.
 [[nodiscard]] std::string ZmtpPing(CurveServer* curve = nullptr);
-/// The answer to a ping with this context.
+/// Returns the PONG for a PING with this context.
 [[nodiscard]] std::string ZmtpPong(std::string_view context, CurveServer* curve = nullptr);
 
-/// An outgoing message: one piece of memory that is written once.
+/// An outgoing message in a single buffer, which is framed and encrypted in place.
 class ZmtpFrame {
  public:
-  /// Returns memory for the body, for use as an Allocate (wire.h).
+  /// Returns memory for the body, for use as an Allocate (net/codec/wire.h).
   std::uint8_t* Allocate(std::size_t bytes);
-  /// Returns the frame as it is sent, after an empty frame if the other side wants one
-  /// (`delimited`). `curve` seals both. Requires: Allocate was called; frames are sent in the order
-  /// in which they are closed.
+  /// Returns the bytes to send, with a leading empty frame if `delimited`, encrypted by `curve` if
+  /// that is not null. Requires: Allocate was called, and frames are sent in the order in which
+  /// they are finished.
   [[nodiscard]] std::string_view Close(bool delimited, CurveServer* curve = nullptr);
 
  private:
@@ -53,11 +53,10 @@ class ZmtpFrame {
   std::size_t bytes_ = 0;
 };
 
-/// Parses the bytes of one connection, from the first one on.
+/// Buffers and parses the input of one connection, starting with its greeting.
 class ZmtpReader {
  public:
-  /// `max_frame_bytes`: the limit for a body. A larger one breaks the connection. `admission`: null
-  /// if anybody may connect.
+  /// A body above `max_frame_bytes` breaks the connection. A null `admission` admits everybody.
   explicit ZmtpReader(std::size_t max_frame_bytes,
                       std::shared_ptr<const Admission> admission = nullptr)
       : max_frame_bytes_(max_frame_bytes), admission_(std::move(admission)) {}
@@ -67,30 +66,28 @@ class ZmtpReader {
     kMessage,  ///< body() and delimited() describe it until the next call of any function.
     kRefused,  ///< A message had the wrong frames, and was dropped.
     kPing,     ///< Answer it with ZmtpPong(body()).
-    kAnswer,   ///< Send answer() at once: the other side's introduction goes on.
-    kDenied,   ///< The other side is not admitted: send answer() and close. key() says who it is.
+    kAnswer,   ///< Send handshake_reply() at once.
+    kDenied,   ///< Not admitted: send handshake_reply() and close. See key().
     kBroken,   ///< This is not ZMTP, or a frame is too large. This state is final.
   };
   Next Take();
 
-  /// Returns the memory for the next bytes; never empty. Call Received right after the bytes were
-  /// read.
+  /// Returns non-empty space for the next bytes. Call OnReceived right after reading into it.
   std::span<char> Room();
   void Received(std::size_t bytes) { end_ += bytes; }
-  /// Bytes of memory that the reader will hold after a call of Room.
+  /// Returns the capacity that the buffer will have after PrepareBuffer.
   [[nodiscard]] std::size_t wanted() const { return wanted(capacity_); }
-  /// Bytes that were received and not yet consumed.
+  /// Returns the number of bytes that were received and not yet consumed.
   [[nodiscard]] std::size_t held() const { return end_ - begin_; }
-  /// Bytes of memory that the reader holds.
   [[nodiscard]] std::size_t capacity() const { return capacity_; }
-  /// Frees the memory that is not in use.
+  /// Frees the buffer if it is empty, and shrinks it if it is far too large.
   void Release();
-  /// Greeting and READY were received.
+  /// Returns whether the handshake is complete.
   [[nodiscard]] bool open() const { return state_ == State::kOpen; }
   [[nodiscard]] const std::string& answer() const { return answer_; }
-  /// The key that the other side has proved; nothing if it has none.
+  /// Returns the key that the client has proved, or nullopt if it has none.
   [[nodiscard]] const std::optional<keys::PublicKey>& key() const { return key_; }
-  /// Seals what is sent; null if the connection is not encrypted.
+  /// Returns the cipher for outgoing frames, or null if the connection is not encrypted.
   [[nodiscard]] CurveServer* curve() { return server_.get(); }
 
   [[nodiscard]] std::string_view body() const { return body_; }
@@ -106,7 +103,7 @@ class ZmtpReader {
     kBroken
   };
   struct Head {
-    std::size_t size = 0;  // 0: it is incomplete.
+    std::size_t size = 0;  // 0 if the header is incomplete
     std::uint8_t flags = 0;
     std::uint64_t body = 0;
   };
@@ -138,7 +135,7 @@ class ZmtpReader {
   std::size_t capacity_ = 0;
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
-  std::size_t parts_ = 0;  // Of the current message.
+  std::size_t parts_ = 0;  // of the current message
   bool first_empty_ = false;
   bool discards_ = false;
   std::string_view body_;
