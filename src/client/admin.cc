@@ -11,7 +11,7 @@
 namespace cairn::client {
 namespace {
 
-/// Checks that the part continues the chain after `previous`, from slot `next` on.
+/// Checks that `part` starts at slot `next` and continues the chain after `previous`.
 Status CheckPart(NodeId node, const api::ChainPart& part, const BlockPtr& previous, Slot next) {
   if (part.blocks.empty()) {
     return Status::Other("node " + std::to_string(node) + " gave no block at slot " +
@@ -42,8 +42,7 @@ Result<NodeId> FirstThatAnswers(Client& client) {
 
 Result<api::FaultDone> SendCommand(Client& client, NodeId node, const api::CallBody& call) {
   CAIRN_RETURN_IF_ERROR(client.FindNode(node));
-  // A fault is sent once, and only to a node that answers: a queued one would hit the node's next
-  // life.
+  // Check that the node is up, because a queued fault would hit the node after its restart.
   CAIRN_RETURN_IF_ERROR(client.Hello(node));
   return Expect<api::FaultDone>(client.Ask(node, call, false));
 }
@@ -94,7 +93,7 @@ Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::opt
                          std::to_string(*to) + "; write the smaller slot first");
   }
   Slot next = first;
-  Slot last = first;  // The first part says how far the chain reaches.
+  Slot last = first;  // Updated when the first reply reports the tip.
   BlockPtr previous;
   const auto ask = [&] {
     Result<api::ReplyBody> reply = client.Ask(node, api::ChainCall{next, last}, true);
@@ -153,7 +152,7 @@ Result<std::string> Command(Client& client, NodeId node, const api::CallBody& ca
 
 Result<api::FaultDone> Reload(Client& client, NodeId node) {
   Result<api::FaultDone> done = SendCommand(client, node, api::ReloadCall{});
-  // What changes this client's own table ends its connection, and the answer is lost.
+  // A reload that changes this client's own entry closes its connection, and the reply is lost.
   if (done.status().code() == Code::kUnavailable && client.Hello(node).ok()) {
     done = SendCommand(client, node, api::ReloadCall{});
   }

@@ -1,5 +1,5 @@
 #pragma once
-// What an operator asks of a single node: its chain, a fault, or a reload of its keys.
+// Administrative calls to single nodes: reading the chain, injecting faults, and reloading keys.
 
 #include <functional>
 #include <optional>
@@ -10,25 +10,25 @@
 
 namespace cairn::client {
 
-/// Polls the members until one has a wanted report or the timeout expires, and returns the reports of those
-/// that answered last. If none answered, returns a node's refusal of this client, or else Unavailable.
+/// Polls the members until a report satisfies `is_wanted` or the timeout expires, and returns the
+/// reports of the last round. If there are none, returns a node's refusal, or else kUnavailable.
 Result<std::vector<NodeReport>> AwaitReports(
     Client& client, const std::function<bool(const api::StatusReport&)>& is_wanted);
 
-/// Visits the blocks from..to of one node (0: the first that answers) in order; without `from`, from
-/// the node's base; without `to`, up to its tip. `decided` is the last slot that the node knows as decided. Each part must
-/// arrive within the timeout. Integrity if the blocks that the node sends are no chain.
-/// Returns kCompacted if the node prunes a block before it is read.
+/// Visits the blocks `from` (default: the base) to `to` (default: the tip) of a node, in order.
+/// Node 0 means any node that replies. `decided` is the last slot that the node knows as decided.
+/// The timeout applies to each batch of blocks. Returns kIntegrity if the blocks don't form a
+/// chain, and kCompacted if the node prunes a block before it is read.
 Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::optional<Slot> to,
                  const std::function<void(const Block& block, Slot decided)>& visit);
 
-/// Sends a call, such as a fault (node/faults/stops.h), at most once. Returns the text of the reply.
+/// Sends a call, such as a fault (node/faults/stops.h), at most once. Returns the reply's text.
 Result<std::string> Command(Client& client, NodeId node, const api::CallBody& call);
-/// Has the node read the keys and clients of its cluster file again.
+/// Makes the node reload the keys and clients of its cluster file.
 Result<api::FaultDone> Reload(Client& client, NodeId node);
-/// Sends failLink or fixLink to either end of the link.
+/// Sends failLink or fixLink to `a`, or to `b` if `a` is unavailable.
 Result<std::string> FaultLink(Client& client, api::FaultCall::Kind kind, NodeId a, NodeId b);
-/// Ends the node's process at once. The node can't answer, so a missing answer means success.
+/// Kills the node's process. The node can't reply, so a closed connection counts as success.
 Result<std::string> FailProcess(Client& client, NodeId node);
 
 }  // namespace cairn::client

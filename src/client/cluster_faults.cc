@@ -15,7 +15,7 @@ namespace {
 
 using FaultKind = api::FaultCall::Kind;
 
-/// The call that ends each fault. Crashes come first, because the other calls may cause a commit.
+/// The call that clears each fault. Crashes come first, because the other calls may cause a commit.
 constexpr std::pair<api::NoteCode, FaultKind> kFaultEndings[] = {
     {api::NoteCode::kCrashBefore, FaultKind::kCrashNever},
     {api::NoteCode::kCrashAfter, FaultKind::kCrashNever},
@@ -27,7 +27,7 @@ constexpr std::pair<api::NoteCode, FaultKind> kFaultEndings[] = {
     {api::NoteCode::kHoldDecided, FaultKind::kRelease},
     {api::NoteCode::kPause, FaultKind::kResume}};
 
-/// Sends faults to the members that run. A failure at one node does not keep the others from their calls.
+/// Sends faults to the running members. A failure at one node does not stop the other calls.
 struct FaultSender {
   Client* client;
   std::map<NodeId, api::StatusReport> running = {};

@@ -1,6 +1,6 @@
 #pragma once
-// Faults of a whole cluster, composed of calls to single nodes. Both functions skip nodes that are down, and
-// return a report for the user.
+// Cluster-wide fault injection, built from calls to single nodes. Both functions skip nodes that
+// are down, and return a report for the user.
 
 #include <string>
 #include <vector>
@@ -9,7 +9,8 @@
 
 namespace cairn::client {
 
-/// Cuts every link between these members and the others. Returns kUsage unless both sides have a member.
+/// Cuts every link between `nodes` and the other members. Returns kUsage unless `nodes` are members
+/// and both sides have at least one.
 Result<std::string> Partition(Client& client, const std::vector<NodeId>& nodes);
 /// Ends all injected faults of the running members, and restores their links.
 Result<std::string> Heal(Client& client);

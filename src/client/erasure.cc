@@ -19,7 +19,6 @@ std::string FilesOfNote(const api::StatusReport& report, api::NoteCode code) {
   return note == report.coded_notes.end() ? std::string() : note->second;
 }
 
-/// What AwaitErasure knows of one node.
 struct NodeErasure {
   bool is_awaited = true;
   int missed = 0;

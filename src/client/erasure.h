@@ -1,5 +1,5 @@
 #pragma once
-// Waits until the nodes have erased the values that `cairn prune` has deleted (api/erasure.h).
+// Waits until the nodes have erased pruned values from their files (api/erasure.h).
 
 #include <string>
 #include <vector>
@@ -11,12 +11,12 @@ namespace cairn::client {
 /// Files of a node that may still contain pruned values.
 struct Leftover {
   NodeId node = 0;
-  std::string files = {};   ///< Their paths, and the next step.
-  bool is_archive = false;  ///< The files are the archive, whose purpose is to keep pruned blocks.
+  std::string files = {};   ///< Their paths, and what the operator should do.
+  bool is_archive = false;  ///< The files are the archive, which is meant to keep pruned blocks.
 };
 
-/// Waits until each node but the `unpruned` ones has finished, is silent, or has made no progress for a
-/// minute. Requires: AwaitBases has returned `unpruned`.
+/// Waits until each node has finished erasing, is down, or has made no progress for a minute. Skips
+/// the nodes in `unpruned`, which must be the result of AwaitBases.
 [[nodiscard]] std::vector<Leftover> AwaitErasure(Client& client,
                                                  const std::vector<Unpruned>& unpruned,
                                                  const PruneProgress& progress);

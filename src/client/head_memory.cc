@@ -23,7 +23,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Releases up to 0.6.0 create this file after a change of members. If it exists, it is newer than `head`.
+/// Releases up to 0.6.0 create this file after a membership change. It is newer than `head`.
 constexpr const char* kRegroupedHead = "/head-v4";
 
 Status Unusable(const std::string& path, const std::string& why) {
@@ -32,7 +32,7 @@ Status Unusable(const std::string& path, const std::string& why) {
       "; fix the file, or delete it to treat the cluster as new" + system::AdviceIfRootOwns(path));
 }
 
-/// Empty if there is no such file.
+/// Returns an empty string if the file does not exist.
 Result<std::string> Read(const std::string& path) {
   const system::FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file.valid()) {
@@ -46,10 +46,10 @@ Result<std::string> Read(const std::string& path) {
                                  : std::move(bytes);
 }
 
-/// Writes in one step: a reader finds the old file or the new one.
+/// Replaces the file atomically.
 std::error_code Write(const std::string& path, std::string_view bytes) {
   std::error_code failed = system::CreateDirectoriesForOwner(fs::path(path).parent_path());
-  // Several clients may write at once, so each uses a temporary name of its own.
+  // Several clients may write at once, so each uses its own temporary name.
   const std::string draft = path + "." + std::to_string(system::RandomBits());
   const auto error = failed ? system::FileError() : system::ReplaceFile(path, draft, bytes);
   if (error.number != 0 && error.step != system::FileError::Step::kSyncDirectory) {
@@ -75,7 +75,7 @@ Status ForkStatus(const HeadMemory::Comparison& known, const chain::Proven& prov
       (known.evidence.empty() ? "" : "; the evidence is in " + known.evidence));
 }
 
-/// Also checks the proof's keys against the remembered head.
+/// Also checks the proof's keys against the stored head.
 Status CheckNotAbandoned(const chain::Proven& known, HeadMemory::Met* met) {
   const Slot by_recoveries = std::exchange(met->proven.abandoned, 0);
   Status status = chain::CheckAgainstKnownHead(known, met->proof, &met->proven);
@@ -172,7 +172,7 @@ Result<HeadMemory::Met> HeadMemory::Check(const std::optional<Hash>& formed, cha
   const Result<std::optional<Known>> known = Recall(trusted.cluster_key);
   CAIRN_RETURN_IF_ERROR(known.status());
   if (known.value()) {
-    // The user accepted these when the head was kept.
+    // The user had accepted these recoveries when the head was stored.
     trusted.recoveries.merge(chain::ClaimedBy(known.value()->proof).recoveries);
   }
   Result<chain::Proven> proven = chain::CheckProof(proof.value(), trusted);
@@ -192,13 +192,13 @@ Result<HeadMemory::Met> HeadMemory::Check(const std::optional<Hash>& formed, cha
     return Status::Integrity(current.message() + "; that head is in " +
                              PathOf(trusted.cluster_key));
   }
-  // The caller decides, because a backup job may still accept a recovery that a later restore has undone.
+  // The caller decides, because a backup job may accept a recovery that a later restore has undone.
   if (const Status current = chain::CheckNotRecovered(met.proven);
       !current.ok() && news->empty() && (met.proven.abandoned != 0 || met.proof.statement)) {
     met.AddNews("the proof lacks a recovery that you have accepted: " + current.message());
     met.lacks_recovery = true;
   }
-  // A key that the user has given is remembered too, for the backups that are verified without it.
+  // Store a key that the user gave too, so that backups can be verified without repeating it.
   if (const Result<std::string> key = KeyOf(formed); formed && key.ok() && key->empty()) {
     const std::string warning =
         Store(directory_ + "/" + formed->Hex() + ".key", trusted.cluster_key,
@@ -212,7 +212,7 @@ Result<std::string> HeadMemory::SetAsideWhatIsCut(const chain::Proof& proof,
                                                   const chain::Trusted& trusted,
                                                   std::optional<Known> known) const {
   std::string news;
-  // When `head-v4` is gone, `head` is the remembered one.
+  // Once `head-v4` is set aside, `head` becomes the stored head and needs the same check.
   for (int file = 0; file < 2 && known; ++file) {
     const auto restored = chain::RestoredBelow(proof, trusted, known->proof, known->proven);
     if (!restored) {
@@ -274,7 +274,7 @@ Result<std::optional<HeadMemory::Known>> HeadMemory::Recall(const std::string& c
   if (!proof.ok()) {
     return Unusable(path, proof.status().message());
   }
-  // The user has accepted its recoveries when it was kept.
+  // The user had accepted the head's recoveries when it was stored.
   chain::Trusted trusted = chain::ClaimedBy(proof.value());
   trusted.cluster_key = cluster_key;
   Result<chain::Proven> proven = chain::CheckProof(proof.value(), trusted);
@@ -319,7 +319,7 @@ Result<HeadMemory::Comparison> HeadMemory::Compare(const chain::Proof& proof,
 Status HeadMemory::Take(const chain::Proof& proof, const chain::Proven& proven,
                         std::string* warning) const {
   const std::string& origin = proven.head.head.origin;
-  // Two clients must not replace the larger of two heads by the smaller one.
+  // Without the lock, a concurrent client could replace a larger head with a smaller one.
   const Lock lock(*this, origin);
   const Result<Comparison> compared = Compare(proof, proven);
   CAIRN_RETURN_IF_ERROR(compared.status());

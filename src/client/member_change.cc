@@ -16,10 +16,10 @@ namespace {
 
 using OrderKind = MemberOrder::Kind;
 
-/// A leader holds a call until its change is done. After this time the client looks at the progress.
+/// A leader replies only when the change is done, so stop waiting after this time to poll progress.
 constexpr Micros kLongestChangeCall = 2 * kSecond;
 constexpr Micros kChangeNewsEvery = kSecond;
-/// After an update, the links to the node are made anew, or found to be dead, within this time.
+/// After an update, the links to the node are reconnected or found dead within this time.
 constexpr Micros kRelinkTime = 3 * kSecond;
 
 api::ManageCall::Kind CallKindOf(OrderKind kind) {
@@ -34,7 +34,7 @@ std::string HostAndPort(const std::string& host, std::uint16_t port) {
   return host + ":" + std::to_string(port);
 }
 
-/// One run of ChangeMembers.
+/// The state of one call of ChangeMembers.
 class FollowedChange {
  public:
   FollowedChange(Client& client, const MemberOrder& order, const ChangeWatcher& watcher)
@@ -92,7 +92,7 @@ class FollowedChange {
     replaced_life_ = state->member.incarnation;
     const std::string next =
         roll_.table.CountVoters() > 2 ? "start the voters that are down, or " : "";
-    // The leader sees only an update, and can't know that the node's vote is about to be lost.
+    // The leader sees only an update, so it can't know that the node's vote is about to be lost.
     const std::size_t others = roll_.CountServing() - (state->counts ? 1 : 0);
     return others >= QuorumOf(roll_.table.CountVoters())
                ? Status::Ok()
@@ -103,7 +103,7 @@ class FollowedChange {
                                name_);
   }
 
-  /// Returns a refusal. Without an answer the order may be in the chain all the same.
+  /// Returns the error if the request was refused. An unanswered request may still be in the chain.
   std::optional<OperationResult> Send() {
     const Micros timeout = client_.timeout();
     client_.SetTimeout(std::min(timeout, kLongestChangeCall));
@@ -119,7 +119,7 @@ class FollowedChange {
     return is_open ? std::nullopt : std::optional(std::move(result));
   }
 
-  /// False if no node with a leader answers, or none that knows what the leader has answered.
+  /// Returns false if no node with a leader replies, or if the reported member table is outdated.
   bool Look() {
     reports_ = client_.StatusOfAll();
     Roll roll = TakeRoll(reports_);
@@ -131,7 +131,7 @@ class FollowedChange {
     return true;
   }
 
-  /// The result, if the wait is over.
+  /// Returns the final result, or nullopt to keep waiting.
   std::optional<OperationResult> Judge() {
     const MemberState* const state = roll_.Find(order_.node);
     if (!recorded_ && !answered_at_ && !IsInTable(state)) {
@@ -177,7 +177,7 @@ class FollowedChange {
                   : member.role == MemberRole::kJoining ? " is joining"
                                                         : " is a learner");
     }
-    // A node that runs elsewhere is the predecessor of the awaited node.
+    // A node that runs at another address is the one being replaced.
     const std::string obstacle =
         RunsAtItsAddress(member) ? FindObstacle(reports_, member.id, true) : "";
     if (obstacle_.HasLasted(obstacle, Now())) {
@@ -187,7 +187,7 @@ class FollowedChange {
     return std::nullopt;
   }
 
-  /// An addition needs the leader's answer, because the table may have had the node before.
+  /// An addition needs the leader's reply instead, because the table may have had the node before.
   [[nodiscard]] bool IsInTable(const MemberState* state) const {
     if (order_.kind == OrderKind::kRemove) {
       return roll_.table.RemovalOf(order_.node) != nullptr;
@@ -196,7 +196,7 @@ class FollowedChange {
            state->member.role != MemberRole::kLearner;
   }
 
-  /// Whether the roll tells the truth about an updated node. The leader notices a cut only after a while.
+  /// Returns true if the view of an updated node is current. A leader notices a lost link late.
   [[nodiscard]] bool IsRelinked(const MemberState& state) const {
     const api::StatusReport* const own = ReportOf(reports_, order_.node);
     const bool is_there = state.connected && own != nullptr && own->listens == state.member.address;
@@ -211,7 +211,7 @@ class FollowedChange {
            own->listens.peer_port == member.address.peer_port;
   }
 
-  /// What the node's arrival waits for; empty if it is there.
+  /// Describes what the node still waits for. Returns an empty string if it has fully joined.
   [[nodiscard]] std::string StepOf(const MemberState& state) const {
     const Member& member = state.member;
     const api::StatusReport* const own = ReportOf(reports_, member.id);
@@ -291,12 +291,12 @@ class FollowedChange {
   const ChangeWatcher& watcher_;
   const std::string name_;
   api::ManageCall call_;
-  MemberState before_;  // of the node, when the command began
+  MemberState before_;  // The node's state before the change.
   Incarnation replaced_life_ = 0;
   Micros recorded_at_ = 0;
-  std::optional<Slot> answered_at_;    // the slot in the leader's answer
-  std::optional<Slot> readmitted_by_;  // decided when the successor first counted
-  bool recorded_ = false;              // roll_ shows the order
+  std::optional<Slot> answered_at_;    // The slot in the leader's reply.
+  std::optional<Slot> readmitted_by_;  // Decided slot when the new node first voted.
+  bool recorded_ = false;              // The member table has the change.
   std::vector<NodeReport> reports_;
   Roll roll_;
   ObstacleTimer obstacle_;

@@ -1,5 +1,5 @@
 #pragma once
-// Orders a change of the members (api/manage.h), and follows it until it is done.
+// Requests a membership change (api/manage.h), and waits until the change is complete.
 
 #include <cstdint>
 #include <functional>
@@ -11,41 +11,43 @@ namespace cairn::client {
 
 struct MemberOrder {
   enum class Kind : std::uint8_t {
-    kAdd,      ///< Done when the node votes, or has caught up as a learner.
-    kPromote,  ///< Done when it votes.
-    kUpdate,   ///< Done when the table has the address.
-    kRemove,   ///< Done when it may be switched off.
-    kReplace,  ///< An update, which is done when the node serves at that address.
+    kAdd,      ///< Complete when the node votes, or has caught up as a learner.
+    kPromote,  ///< Complete when the node votes.
+    kUpdate,   ///< Complete when the member table has the new address.
+    kRemove,   ///< Complete when the node may be switched off.
+    kReplace,  ///< Like kUpdate, but complete when the node serves at the new address.
   };
   Kind kind = Kind::kAdd;
   NodeId node = 0;
   MemberAddress address = {};
   bool learner = false;  ///< kAdd only.
-  /// False: it ends as soon as the table has the order. A removal is always followed to its end.
+  /// If false, returns once the member table has the change. A removal always waits to complete.
   bool waits = true;
 };
 
-/// Each function may be empty.
+/// All callbacks are optional.
 struct ChangeWatcher {
-  /// Takes a sentence about the step that is under way, when there is news.
+  /// Receives a description of the current step when it changes, at most once per second.
   std::function<void(const std::string& words)> progress = {};
-  /// Called once, when the table has the order.
+  /// Called once, when the member table has the change.
   std::function<void(const Roll& roll)> recorded = {};
-  /// Asked at least every few seconds; false ends the wait, but not the change.
+  /// Called at least every few seconds. Returning false ends the wait, but not the change.
   std::function<bool()> goes_on = {};
 };
 
 struct ChangeOutcome {
-  /// If it is ok, its value says what holds now, and its slot is that of the table. kUnknownOutcome: the
-  /// order was sent, and the wait has ended before the change. Any other code: nothing was changed.
+  /// On success, `value` describes the new state and `slot` is the member table's slot.
+  /// kUnknownOutcome means that the request was sent, but the wait ended before it completed.
+  /// kNotFound may mean that another command removed the node. Other errors changed nothing.
   OperationResult result = {};
-  Roll roll = {};  ///< The last one that had a leader.
+  Roll roll = {};  ///< The last view that had a leader.
 };
 
-/// Usage unless a node can have this id.
+/// Returns kUsage if `id` is not a valid node id.
 [[nodiscard]] Status CheckMemberId(std::uint64_t id);
 
-/// Waits as long as the watcher wants, but no longer than the client's timeout for a lost majority.
+/// Requests the change and waits until it completes, `should_continue` returns false, an operator
+/// must act (catch_up_blocker.h), or no majority has been reachable for the client's timeout.
 [[nodiscard]] ChangeOutcome ChangeMembers(Client& client, const MemberOrder& order,
                                           const ChangeWatcher& watcher);
 

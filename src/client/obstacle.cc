@@ -58,7 +58,7 @@ std::string FindObstacle(const std::vector<NodeReport>& reports, NodeId node, bo
     return "";
   }
   const std::string name = "node " + std::to_string(node);
-  // A new node that replays the chain may pass the removal of an earlier node with its id.
+  // A new node that replays the chain may encounter the removal of an earlier node with its id.
   const MemberState* const state = roll.Find(node);
   if (own->replica.removed != 0 && (state == nullptr || !state->connected)) {
     return name + " runs on the directory from before its removal at slot " +
@@ -76,7 +76,7 @@ std::string FindObstacle(const std::vector<NodeReport>& reports, NodeId node, bo
     return name + " has its data from before a restore: start it with an empty data directory";
   }
   if (own->replica.full) {
-    // A node may still take blocks into its reserve. Then the slot changes, which restarts an ObstacleTimer.
+    // The node may still store blocks in its reserve. Naming the slot restarts a BlockerTimer then.
     return DescribeFullDisk(*own) + ", and stays at slot " + std::to_string(own->replica.applied);
   }
   if (needs_vote && state != nullptr && state->connected &&

@@ -1,5 +1,7 @@
 #pragma once
-// Finds in the nodes' status reports what only an operator can remove, so that a command stops waiting for it.
+// Finds blockers in status reports: conditions that keep a node from catching up until an operator
+// acts. Commands stop waiting when they find one. Each function returns a message with the remedy,
+// or an empty string if it finds no blocker.
 
 #include <string>
 #include <vector>
@@ -8,22 +10,20 @@
 
 namespace cairn::client {
 
-/// Returns a sentence with the next step if the node has no chain and forms another cluster, or else nothing.
+/// Detects a node that has no chain and tries to form a new cluster instead of rejoining.
 [[nodiscard]] std::string WhyCannotRejoin(const std::vector<NodeReport>& reports, const Roll& roll,
                                           NodeId node);
 
-/// Returns a sentence with the next step if the node's disk is full, or else nothing.
 [[nodiscard]] std::string DescribeFullDisk(const api::StatusReport& node);
 
-/// Returns why the node can't catch up until an operator acts, or else nothing. With `needs_vote`, it also
-/// reports what withholds the vote of a joining node.
+/// Checks for all blockers. With `needs_vote`, includes those that withhold a joining node's vote.
 [[nodiscard]] std::string FindObstacle(const std::vector<NodeReport>& reports, NodeId node,
                                        bool needs_vote);
 
-/// A node needs a second or two to notice that an obstacle is gone, so a new obstacle ends no wait.
+/// Debounces blockers, because a node takes a second or two to notice that one is gone.
 class ObstacleTimer {
  public:
-  /// Call it in each round of a wait. `obstacle` is empty if there is none.
+  /// Returns true once the same non-empty `blocker` has been passed for 3 s. Call it on every poll.
   [[nodiscard]] bool HasLasted(const std::string& obstacle, Micros now);
 
  private:

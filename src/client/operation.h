@@ -1,5 +1,5 @@
 #pragma once
-// An operation of a client on the key-value store, and its result.
+// A client's operation on the key-value store, its result, and helpers that build results.
 
 #include <optional>
 #include <string>
@@ -14,30 +14,29 @@
 namespace cairn::client {
 
 struct Operation {
-  std::optional<Op> write;  ///< A row of the table of operations (api/operation.h); none: a get.
+  std::optional<Op> write;  ///< The type of write (api/operation.h); nullopt for a get.
   std::string key;
-  std::string value;  ///< Empty where the operation has none.
+  std::string value;  ///< Empty if the operation takes no value.
 };
 
-/// The operation's name in the table, or "get".
+/// Returns the operation's name, such as "put" or "get".
 [[nodiscard]] std::string NameOf(const Operation& operation);
 
-/// A request that is not numbered yet. Requires: operation.write.
+/// Returns the request, without a sequence number yet. Requires: `operation.write` is set.
 [[nodiscard]] Request RequestOf(const Operation& operation);
 
-/// Returns the call that runs the operation as a read, if it is a transaction without puts and deletes. The
-/// empty transaction stays a write, because its only use is to overtake an abandoned write.
+/// Returns a read call for the operation, if it is a transaction without puts or deletes. The empty
+/// transaction stays a write, because its only use is to overtake an abandoned write.
 [[nodiscard]] std::optional<api::RangeCall> ReadOnlyCallOf(const Operation& operation);
 
-/// The result of an operation.
 struct OperationResult {
   Code code = Code::kOk;
-  std::string message;        ///< A sentence for a person unless ok.
-  Slot slot = 0;              ///< Writes: decided at; reads: read at.
-  std::string value;          ///< Reads: the value. Transactions: the results, encoded.
-  NodeId leader = 0;          ///< 0: not known.
-  NodeId node = 0;            ///< The node that answered; 0: none did.
-  Revision revision = 0;      ///< The store's, right after a write or when a read was made.
+  std::string message;        ///< Describes the error, for people.
+  Slot slot = 0;              ///< The slot at which a write was decided or a read was served.
+  std::string value;          ///< The value that was read, or a transaction's encoded results.
+  NodeId leader = 0;          ///< 0 if unknown.
+  NodeId node = 0;            ///< The node that replied; 0 if none did.
+  Revision revision = 0;      ///< The store's revision after the write, or at the read.
   api::RangePart range = {};  ///< Ranges only.
   api::ChangeRefusal refusal = api::ChangeRefusal::kNone;  ///< As in api::Answer.
   Reason reason = Reason::kNone;
@@ -45,19 +44,17 @@ struct OperationResult {
   [[nodiscard]] bool ok() const { return code == Code::kOk; }
 };
 
-/// The log has decided an operation with this code, and every retry gets the same.
+/// Returns true if `code` is an outcome that the log has decided, which a retry would get too.
 [[nodiscard]] bool IsDecided(Code code);
 
-/// A result that has only a code and a sentence.
 [[nodiscard]] OperationResult Failed(Code code, std::string message);
 [[nodiscard]] OperationResult ResultOf(const Status& status);
-/// A result with everything that the answer says.
 [[nodiscard]] OperationResult ResultOf(const api::Answer& answer);
-/// Usage if the key or value is invalid (api/operation.h).
+/// Returns kUsage if the key or value is invalid (api/operation.h).
 [[nodiscard]] Status Check(const Operation& operation);
-/// Nothing if the status is ok; else the result of an operation that was never sent.
+/// Returns nullopt if `status` is OK, or else an error whose message adds that nothing was sent.
 [[nodiscard]] std::optional<OperationResult> Unsent(const Status& status);
-/// Sets the sentence that tells a person the result of an operation that the cluster has settled.
+/// Sets the message of a settled operation: names a missing key, or clears the message on success.
 void Explain(const Operation& operation, OperationResult* result);
 
 }  // namespace cairn::client

@@ -11,10 +11,10 @@
 namespace cairn::client {
 namespace {
 
-/// A client without a remembered head follows at most this many renewals back to the cluster key.
+/// A client without a stored head follows at most this many renewals back to the cluster key.
 constexpr int kMaxConfirmedRenewals = 64;
 
-/// Adds to the result what the check of an earlier proof has found out for the user.
+/// Carries the notices and the first-use flag of an earlier proof over to `result`.
 Result<HeadMemory::Met> WithNewsOf(const HeadMemory::Met& earlier, Result<HeadMemory::Met> result) {
   CAIRN_RETURN_IF_ERROR(result.status());
   HeadMemory::Met met = std::move(result).value();
@@ -51,7 +51,7 @@ Result<HeadMemory::Met> ProofClient::Ask(const api::CallBody& call, int depth) {
 Status ProofClient::CheckContinues(const std::string& file) {
   const Result<chain::Proof> proof = chain::ParseProof(file);
   Status status = proof.ok() ? audit_->Check(proof.value()).status() : proof.status();
-  if (status.ok()) {  // The kept file has confirmed these.
+  if (status.ok()) {  // The kept proof has confirmed these recoveries.
     trusted_.recoveries.merge(chain::ClaimedBy(proof.value()).recoveries);
   }
   return status;
@@ -87,7 +87,7 @@ Result<HeadMemory::Met> ProofClient::ConfirmRenewal(const std::string& file, int
   const Result<HeadMemory::Met> voucher =
       Ask(api::ReceiptCall{.slot = renewal->first, .header = proof->legs.front().steps[1].header},
           depth + 1);
-  // A node that can't be reached says nothing about the proof.
+  // An unreachable node is no evidence against the proof.
   if (voucher.status().code() == Code::kUnavailable) {
     return voucher.status();
   }
@@ -107,23 +107,23 @@ Result<HeadMemory::Met> ProofClient::Head(Slot slot) {
   const Result<std::string> key =
       trusted_.cluster_key.empty() ? memory_.KeyOf(client_->formed()) : trusted_.cluster_key;
   CAIRN_RETURN_IF_ERROR(key.status());
-  // The first answer says which cluster this is, and whether a restore has cut what is remembered.
+  // The first reply identifies the cluster, and shows whether a restore truncated the stored head.
   const std::uint64_t guess = memory_.SizeOf(key.value());
   Result<HeadMemory::Met> met = HeadSince(slot, guess);
   std::string origin = key.value();
   std::optional<HeadMemory::Lock> lock;
   if (met.ok()) {
     origin = met->proven.head.head.origin;
-    // Another command may have stored a newer head meanwhile. The lock keeps that from happening again.
+    // Another command may have stored a newer head meanwhile. The lock prevents a second such race.
     lock.emplace(memory_, origin);
     const std::uint64_t size = memory_.SizeOf(origin);
     if (size != 0 && (size != guess || size > met->proven.head.head.size)) {
-      // A node that is behind what was remembered says so, and another one is asked.
+      // A node that is behind the stored head refuses this call, and the client tries another node.
       met = WithNewsOf(met.value(), HeadSince(std::max(slot, size - 1), size));
     }
   }
   if (met.status().code() == Code::kCompacted) {
-    // A cluster that has rewritten its history could say the same, so the user decides.
+    // A cluster that has rewritten its history could send the same error, so the user must decide.
     return Status(Code::kCompacted, met.status().message() + ", which is stored in " +
                                         memory_.PathOf(origin) +
                                         "; if you expect that, move this file away");
@@ -229,7 +229,7 @@ Result<HeadMemory::Met> ProofClient::Refresh(const chain::Proof& receipt) {
   chain::Proof renewed = std::move(block).value();
   renewed.request = receipt.request;
   Result<HeadMemory::Met> met = Check(FormatProof(renewed), 0);
-  // The cluster's own receipt of that place shows the caller whether the block is another one.
+  // Fetch the cluster's receipt for this slot and index, so the caller sees if the block differs.
   call.header.clear();
   if (met.status().code() != Code::kIntegrity) {
     return met;

@@ -14,11 +14,11 @@
 namespace cairn::client {
 namespace {
 
-/// The pause between two questions while a node or a majority is silent.
+/// The poll interval while a node or the majority is unreachable.
 constexpr Micros kPruningPoll = 100'000;
-/// A node that misses so many questions in a row counts as down.
+/// A node that misses this many status calls in a row counts as down.
 constexpr int kMissedStatusCalls = 3;
-/// How long a node may keep its blocks without progress: if it gives a reason, and if it gives none.
+/// How long a node may go without progress, with and without reporting a reason.
 constexpr Micros kHeldBaseFor = 10 * kSecond;
 constexpr Micros kStalledBaseFor = 60 * kSecond;
 
@@ -27,8 +27,8 @@ bool AnyHasQuorum(const std::vector<NodeReport>& reports) {
       reports, [](const NodeReport& node) { return node.report && node.report->replica.quorum; });
 }
 
-/// A linearizable read. Its slot covers all acknowledged writes, and its failure proves that no order was
-/// sent.
+/// Makes a linearizable read. Its slot covers all acknowledged writes, and if it fails, the caller
+/// can report that nothing was changed.
 OperationResult ReadDecidedSlot(Client& client) {
   OperationResult read = client.ReadRevision("retain");
   if (read.code == Code::kDenied) {
@@ -39,7 +39,7 @@ OperationResult ReadDecidedSlot(Client& client) {
   return read;
 }
 
-/// An order that was sent may be in the chain, so it is not "surely not applied".
+/// A request that was sent may be in the chain, so kUnavailable would wrongly mean "not applied".
 OperationResult Unconfirmed(OperationResult result, const std::string& next_step) {
   if (result.code == Code::kUnavailable) {
     result.code = Code::kUnknownOutcome;
@@ -49,7 +49,7 @@ OperationResult Unconfirmed(OperationResult result, const std::string& next_step
   return result;
 }
 
-/// Returns one voter's reason if so many have failed to write a checkpoint above `slot` that no majority is left.
+/// Returns one voter's error if no majority is left that could write a checkpoint above `slot`.
 std::string WhyNoCheckpoint(const std::vector<NodeReport>& reports, Slot slot) {
   const Members table = TakeRoll(reports).table;
   std::size_t left = table.CountVoters();
@@ -87,13 +87,13 @@ std::string CheckpointProgress(const std::vector<NodeReport>& reports) {
   return words + (leader->pruning_waits.empty() ? "" : "; it waits for " + leader->pruning_waits);
 }
 
-/// What AwaitBases knows of one node.
+/// Tracks how one node moves its base.
 struct BaseMove {
   bool done = false;
   int missed = 0;
   bool has_reason = false;
   std::string why = {};
-  Micros since = 0;  // when `why` last changed
+  Micros since = 0;  // When `why` last changed.
 
   void Take(const NodeReport& node, Slot slot, Micros now) {
     missed = node.report ? 0 : missed + 1;
@@ -134,7 +134,7 @@ Result<RetentionPolicy> ParsePolicy(std::string_view word, bool drop_hashes) {
                          " is not a policy; write all, compacted, or a period with the units s, m "
                          "(minutes), h or d, such as 30d or 1h30m; nothing was changed");
   }
-  // A part of a second counts as a whole one: no block goes earlier than was asked.
+  // Round up to whole seconds, so that no block is pruned earlier than requested.
   const RetentionPolicy policy{Kind::kPeriod, *period / kSecond + (*period % kSecond == 0 ? 0 : 1),
                                drop_hashes};
   CAIRN_RETURN_IF_ERROR(CheckPolicy(policy));
@@ -210,7 +210,7 @@ OperationResult Prune(Client& client, Micros patience, const PruneProgress& prog
     }
     const std::vector<NodeReport> reports = client.StatusOfAll();
     without_majority = AnyHasQuorum(reports) ? 0 : without_majority + 1;
-    // The first look may fall into an election.
+    // A single poll without a majority may just have hit an election.
     if (without_majority > 1 || environment.now() - began >= patience) {
       return Unconfirmed(std::move(result), "it is safe to repeat the command");
     }

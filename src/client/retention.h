@@ -1,5 +1,5 @@
 #pragma once
-// Reads and sets which blocks a cluster keeps, and has it prune (base/common/retention.h).
+// Reads and sets a cluster's retention policy (base/common/retention.h), and requests pruning.
 
 #include <functional>
 #include <optional>
@@ -12,21 +12,22 @@
 
 namespace cairn::client {
 
-/// Reads what NameOfPolicy writes. Usage if the word is no policy.
+/// Parses the output of NameOfPolicy. Returns kUsage if `word` is not a policy.
 [[nodiscard]] Result<RetentionPolicy> ParsePolicy(std::string_view word, bool drop_hashes);
 
-/// The policy at the node that has applied most; nothing if no answering node knows policies.
+/// Returns the policy of the most up-to-date node, or nullopt if no node has replied.
 [[nodiscard]] std::optional<RetentionPolicy> PolicyIn(const std::vector<NodeReport>& reports);
-/// The same, once a node with a majority answers. Nodes that know no policies keep all blocks.
+/// Polls until an up-to-date node with a quorum replies, and returns the policy.
 [[nodiscard]] Result<RetentionPolicy> AskPolicy(Client& client);
-/// kUnknownOutcome if the order was sent and not confirmed.
+/// Returns kUnknownOutcome if the request was sent but not confirmed.
 OperationResult SetPolicy(Client& client, const RetentionPolicy& policy);
 
-/// Takes a sentence about the step that is under way. The same one may come again.
+/// Receives a description of the current step, possibly the same one repeatedly.
 using PruneProgress = std::function<void(const std::string& words)>;
 
-/// Has the cluster agree on a checkpoint above all writes that are acknowledged so far; the result has
-/// its slot. kUnknownOutcome if the majority is lost meanwhile, or `patience` is over.
+/// Makes the cluster agree on a checkpoint that covers all writes acknowledged so far; the result
+/// has its slot. Returns kUnknownOutcome if the majority is lost or can't write the checkpoint, or
+/// if `timeout` expires.
 OperationResult Prune(Client& client, Micros patience, const PruneProgress& progress);
 
 /// A node that still has blocks below an agreed checkpoint.
@@ -34,8 +35,8 @@ struct Unpruned {
   NodeId node = 0;
   std::string why = {};
 };
-/// Waits until each node has its base at `slot` or above, is silent, or has stood still for a while.
-/// Returns those of the last two kinds.
+/// Waits until each node has its base at `slot` or above, is down, or has stalled. Returns the
+/// nodes that are down or have stalled.
 [[nodiscard]] std::vector<Unpruned> AwaitBases(Client& client, Slot slot,
                                                const PruneProgress& progress);
 

@@ -26,7 +26,7 @@ const api::StatusReport* BestInformed(const std::vector<NodeReport>& reports) {
   return best;
 }
 
-/// `own`: the member's report; `leader`: that of a leader which names its links. Both may be null.
+/// `own` is the member's report, and `leader` a leader's report with its links. Both may be null.
 MemberState StateOfMember(const Member& member, const api::StatusReport* own,
                           const api::StatusReport* leader) {
   MemberState state{.member = member};
@@ -45,10 +45,10 @@ MemberState StateOfMember(const Member& member, const api::StatusReport* own,
   const std::vector<api::PeerProgress>& linked = leader->members.linked;
   const auto heard = std::ranges::find(linked, member.id, &api::PeerProgress::node);
   state.connected = heard != linked.end();
-  // Until the leader can confirm a vote, only the member's own report shows that it counts.
+  // Until the leader can confirm the incarnation, only the member's own report shows that it votes.
   state.counts = state.connected &&
                  (heard->incarnation == 0 ? state.counts : member.VotesAs(heard->incarnation));
-  // What answers this client may be the node that this one has replaced.
+  // The node that replied to this client may be the one that this member has replaced.
   if (state.connected && (own == nullptr || own->incarnation != heard->incarnation)) {
     state.decided = heard->decided;
     state.speaks = heard->speaks;

@@ -1,5 +1,6 @@
 #pragma once
-// The members of a cluster and how each of them is, put together from the nodes' status reports.
+// Combines the nodes' status reports into one view of the members: who votes, who is connected, and
+// who lags. Commands that need these facts use it instead of the cluster file.
 
 #include <optional>
 #include <string>
@@ -12,52 +13,52 @@ namespace cairn::client {
 
 struct MemberState {
   Member member = {};
-  /// The leader hears it. If no leader says so: it answers this client.
+  /// The leader is connected to the member or, without a leader's report, the member replied.
   bool connected = false;
-  /// It is connected, and votes in the present life of its directory.
+  /// The member is connected, and votes under the current incarnation of its data directory.
   bool counts = false;
-  std::optional<Slot> decided = std::nullopt;  ///< Nothing: it is not known.
-  Slot behind = 0;                             ///< Decided blocks that it lacks.
-  ClusterVersion speaks = 0;                   ///< 0: it is not known.
+  std::optional<Slot> decided = std::nullopt;  ///< nullopt if unknown.
+  Slot behind = 0;                             ///< Decided blocks that the member lacks.
+  ClusterVersion speaks = 0;                   ///< 0 if unknown.
 };
 
 struct Roll {
-  /// Of the node that knows best. If no node reports one, all nodes that were asked vote.
+  /// The best-informed node's table. If no node reports one, all polled nodes count as voters.
   Members table = {};
   std::vector<MemberState> members = {};  ///< In the order of the table.
-  bool is_known = false;                  ///< A node has answered.
-  NodeId leader = 0;                      ///< 0: no node hears a leader with a quorum.
+  bool is_known = false;                  ///< At least one node has replied.
+  NodeId leader = 0;                      ///< 0 if no node has a leader with a quorum.
   Slot decided = 0;
-  std::string waits = {};  ///< As in api::MembersStatus.
+  std::string waits = {};  ///< What an open change or a joining node waits for.
   std::string cluster_key = {};
 
-  /// Null if there is no such member.
+  /// Returns null if there is no such member.
   [[nodiscard]] const MemberState* Find(NodeId node) const;
-  /// The voters that count now.
   [[nodiscard]] std::size_t CountServing() const;
-  /// How many more of those may fail.
+  /// Returns how many more active voters may fail without losing the majority.
   [[nodiscard]] std::size_t CountSpare() const;
 };
 
-/// Null if that node is not among them, or has not answered.
+/// Returns the node's status report, or null if `reports` has none.
 [[nodiscard]] const api::StatusReport* ReportOf(const std::vector<NodeReport>& reports,
                                                 NodeId node);
 
 [[nodiscard]] Roll TakeRoll(const std::vector<NodeReport>& reports);
 
-/// The reports of one question to all nodes.
+/// The reports from one poll of all nodes.
 struct Survey {
   std::vector<NodeReport> members = {};
-  /// The nodes of the cluster file that answer and are no members, such as removed ones.
+  /// Nodes of the cluster file that replied but are not members, such as removed nodes.
   std::vector<NodeReport> others = {};
 };
 [[nodiscard]] Survey SurveyNodes(Client& client);
 
-/// Asks until a node hears a leader, or the timeout expires. `roll` is set in any case; its members have
-/// the addresses of the cluster file where the nodes report none.
+/// Polls until a node has a leader, or returns kUnavailable after the timeout. Sets `membership` in
+/// either case, with addresses from the cluster file where the nodes report none.
 Status AwaitRoll(Client& client, Roll* roll);
 
-/// The cluster file with the members in place of its nodes, for those who dial without a Client.
+/// Returns the cluster file with its nodes replaced by the current members, for callers that
+/// connect without a Client.
 [[nodiscard]] config::Cluster WithMembers(const Client& client);
 
 }  // namespace cairn::client

@@ -9,9 +9,9 @@ namespace {
 
 /// How long to wait for the status of a node whose connection makes no progress.
 constexpr Micros kStatusTime = 1'000'000;
-/// The same for a node without a connection that refuses one, or that the other nodes do not hear.
+/// A shorter timeout for a node that refuses the connection, or that no other node can reach.
 constexpr Micros kStatusConnectTime = 400'000;
-/// How long to wait for each node in turn.
+/// How long to wait for one node's reply before checking the next node.
 constexpr Micros kStatusSlice = 2'000;
 
 void TakeReport(const api::ClientReply& reply, const Status& sender, NodeReport* report,
@@ -37,7 +37,7 @@ std::vector<NodeReport> StatusPoll::Run(bool with_others) {
   FollowMembers(environment_, view_, links_);
   std::vector<NodeId> ids;
   for (const auto& [node, link] : *links_) {
-    // The known table may be old, so the nodes of the file are always asked.
+    // The known member table may be outdated, so always poll the nodes of the cluster file too.
     if (link.is_member() || view_->file->Find(node) != nullptr) {
       ids.push_back(node);
     }
@@ -105,9 +105,9 @@ std::vector<NodeReport> StatusPoll::Collect(const std::vector<NodeId>& ids, bool
   Micros began = environment_->now();
   std::map<NodeId, std::uint64_t> sent;
   std::set<NodeId> answered;
-  std::map<NodeId, bool> heard;  // by any node that has answered
+  std::map<NodeId, bool> heard;  // Whether any node reports a live link to this peer.
   bool has_report = false;
-  // A long timeout allows for a long round trip, up to the silence that ends a connection.
+  // A long timeout allows a long round trip, up to the idle time that closes a connection.
   const Micros step_timeout = std::clamp(timeout_ / 5, kStatusTime, 3 * kStatusTime);
   for (bool worth_waiting = true; worth_waiting && environment_->now() < deadline;) {
     worth_waiting = false;
@@ -121,7 +121,7 @@ std::vector<NodeReport> StatusPoll::Collect(const std::vector<NodeId>& ids, bool
           sent[report.node] = id.value();
         }
       }
-      // A slow name server delays all nodes alike, so its time does not count until one has answered.
+      // A slow name server delays all nodes alike, so don't count its time until a node replies.
       if (!has_report && link.IsResolving()) {
         began = environment_->now();
       }

@@ -10,20 +10,20 @@
 
 namespace cairn::client {
 
-/// The status report of a node, or why there is none.
+/// A node's status report, or the reason why there is none.
 struct NodeReport {
   NodeId node = 0;
   std::optional<api::StatusReport> report;
   std::string reason;  ///< Why there is no report.
-  /// Not kOk: another node than the intended one answers there, or the node refuses this client.
+  /// An error code if a different node replies at this address, or the node refuses this client.
   Code refused = Code::kOk;
-  /// The node answers, but has no status yet: it repairs its disk, or waits to join.
+  /// The node replies but has no status yet, because it is repairing its disk or waiting to join.
   bool is_starting = false;
 };
 
 class StatusPoll {
  public:
-  /// The pointers are not owned. `timeout` bounds each of the two rounds of calls.
+  /// The pointers are not owned. `timeout` applies to each of the two rounds of calls.
   StatusPoll(Micros timeout, const Environment* environment, Links* links, ClusterView* view)
       : timeout_(timeout), environment_(environment), links_(links), view_(view) {}
 
@@ -31,9 +31,10 @@ class StatusPoll {
   std::vector<NodeReport> Run(bool with_others);
 
  private:
-  /// `awaits_others` false: once a node has reported, only members are waited for.
+  /// Unless `awaits_others` is set, waits only for members once any node has reported.
   std::vector<NodeReport> Collect(const std::vector<NodeId>& ids, bool awaits_others);
-  /// Asks the members that have no report yet, and others at their second address if that may be better.
+  /// Polls new or moved members, and tries the alternative address of those that failed to report
+  /// or reported from an outdated address.
   void Complete(std::map<NodeId, NodeReport>* reports);
 
   Micros timeout_;

@@ -9,9 +9,9 @@ namespace cairn::client {
 namespace {
 
 constexpr Micros kRound = 50'000;
-/// How long to wait for each node that owes an answer, in turn.
+/// How long to wait for one node's reply before checking the next node.
 constexpr Micros kTraceSlice = 1'000;
-/// A connected node that sends nothing for this long counts as silent, and is asked again.
+/// A connected node that sends nothing for this long counts as unreachable, and is polled again.
 constexpr Micros kTracePatience = 1'000'000;
 
 }  // namespace
@@ -36,7 +36,7 @@ TraceFeed::TraceFeed(config::Cluster cluster, const std::vector<NodeId>& nodes, 
 
 void TraceFeed::AddSources() {
   for (auto& [node, link] : links_) {
-    // A link is closed if its node has moved.
+    // Reopen every link, because UpdateLinks closes the link of a node that has moved.
     sources_.try_emplace(node, Source{.link = link}).first->second.opened = false;
   }
 }
@@ -79,7 +79,7 @@ void TraceFeed::Ask(Source& source, std::vector<News>* news) {
     return;
   }
   if (!source.opened) {
-    source.opened = source.link.Send(api::Hello{}).ok();  // opens the connection
+    source.opened = source.link.Send(api::Hello{}).ok();  // Opens the connection.
   }
   const bool connected = source.link.Connected();
   const bool overdue =
@@ -89,7 +89,7 @@ void TraceFeed::Ask(Source& source, std::vector<News>* news) {
     news->push_back({.node = source.link.node(), .kind = News::Kind::kSilent});
   }
   if (!connected) {
-    source.question.reset();  // a queued call is lost with the connection
+    source.question.reset();  // A queued call is lost with the connection.
     return;
   }
   if (source.question && !overdue) {
@@ -123,10 +123,10 @@ void TraceFeed::Take(Source& source, const api::ClientReply& reply, std::vector<
   source.question.reset();
   const auto* part = std::get_if<api::TracePart>(&reply.body);
   if (part == nullptr) {
-    return;  // it does not serve clients yet
+    return;  // The node does not serve clients yet.
   }
-  // A node counts back from the time when it reads its first call. If that was late, the answer
-  // lacks the oldest events, so the next call asks for more.
+  // A node counts `within` back from the time at which it reads its first call. If it read the call
+  // late, the reply lacks the oldest events, so the next call asks for a longer period.
   const Micros took = environment_.now() - source.asked_at;
   if (part->life != source.life && took > source.delay + kRound) {
     source.delay = took;

@@ -1,7 +1,7 @@
 #pragma once
-// Collects the traces of a cluster's nodes. It polls all nodes at once, about twenty times a
-// second, and continues where each node's last answer ended. If a node starts later, its events
-// since the start are included.
+// Streams the trace events of a cluster's nodes. It polls all nodes at once, about twenty times per
+// second, and resumes where each node's last reply ended. If a node starts later, its events since
+// its start are included.
 
 #include <cstdint>
 #include <map>
@@ -14,35 +14,35 @@ namespace cairn::client {
 
 class TraceFeed {
  public:
-  /// Collects events of these kinds (api/trace.h) from these nodes of the cluster, since `began`. No nodes
-  /// mean all, also those that become members later.
+  /// Collects events of the given `kinds` (api/trace.h) since the time `began`. If `nodes` is
+  /// empty, collects from all nodes, including those that become members later.
   TraceFeed(config::Cluster cluster, const std::vector<NodeId>& nodes, std::uint32_t kinds,
             Environment environment, Micros began);
   TraceFeed(const TraceFeed&) = delete;
   TraceFeed& operator=(const TraceFeed&) = delete;
 
-  /// Events of one node, or a change of its state.
+  /// A batch of events from one node, or a change in its reachability.
   struct News {
     enum class Kind : std::uint8_t {
-      kTold,
-      kAnswers,  ///< For the first time, or again.
-      kSilent,   ///< It has answered until now.
-      kRefuses,  ///< It refuses this client, and is not asked again.
+      kTold,     ///< `part` has the events.
+      kAnswers,  ///< The node replies, for the first time or again.
+      kSilent,   ///< The node has stopped replying.
+      kRefuses,  ///< The node refuses this client (see `refusal`), and is not polled again.
     };
     NodeId node = 0;
     Kind kind = Kind::kTold;
     api::TracePart part = {};
     Status refusal = {};
   };
-  /// Polls the nodes, and returns what has come within a twentieth of a second.
+  /// Polls the nodes, and returns the updates that arrive within 50 ms.
   std::vector<News> Next();
 
  private:
   struct Source {
     Link& link;
-    std::optional<std::uint64_t> question = std::nullopt;  // the open call
+    std::optional<std::uint64_t> question = std::nullopt;  // Id of the unanswered call.
     Micros asked_at = 0;
-    Micros delay = 0;  // how late the node may read a call
+    Micros delay = 0;  // How late the node may read a call.
     bool opened = false;
     bool answers = false;
     bool refuses = false;

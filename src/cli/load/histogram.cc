@@ -9,7 +9,6 @@
 namespace cairn::load {
 namespace {
 
-// The number of leading bits of a value that are kept; the lower bits are cut off.
 constexpr std::size_t kKeptBits = 8;
 constexpr std::size_t kPerPower = std::size_t{1} << (kKeptBits - 1);
 constexpr std::size_t kBuckets = (64 - kKeptBits + 2) * kPerPower;
@@ -41,7 +40,7 @@ double Histogram::Mean() const { return count_ == 0 ? 0 : sum_ / static_cast<dou
 
 std::uint64_t Histogram::Percentile(double percent) const {
   CAIRN_CHECK(percent >= 0 && percent <= 100, "a percentile lies between 0 and 100");
-  // 99.9 % of 20,000 is the 19,980th value, but the binary result is slightly higher.
+  // 99.9 % of 20,000 is the 19,980th value, but the floating-point result is slightly higher.
   const double exact = percent / 100 * static_cast<double>(count_);
   const auto rank = static_cast<std::uint64_t>(std::max(1.0, std::ceil(exact - 1e-6)));
   std::uint64_t seen = 0;

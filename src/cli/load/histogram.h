@@ -1,7 +1,6 @@
 #pragma once
-// A histogram of times, based on the idea of HdrHistogram: bucket sizes grow with the value, with
-// 128 buckets for each power of two. Every value from one microsecond to centuries is known to
-// within 1 %, in 60 KB and without any settings.
+// A latency histogram in the style of HdrHistogram: each power of two has 128 buckets. It records
+// any value from one microsecond to centuries to within 1 %, in 60 KB and without any settings.
 
 #include <cstddef>
 #include <cstdint>
@@ -16,13 +15,12 @@ class Histogram {
   void Record(std::uint64_t value);
 
   [[nodiscard]] std::uint64_t count() const { return count_; }
-  /// Exact; 0 if nothing was recorded.
+  /// Returns the exact maximum, or 0 if the histogram is empty.
   [[nodiscard]] std::uint64_t max() const { return max_; }
-  /// Exact; 0 if nothing was recorded.
+  /// Returns the exact mean, or 0 if the histogram is empty.
   [[nodiscard]] double Mean() const;
-  /// The smallest value that at least `percent` of all values do not exceed; 0 if nothing was
-  /// recorded. The result is never too small, and less than 1 % too large. Requires: percent in
-  /// 0..100.
+  /// Returns the smallest value that at least `percent` (0 to 100) of all values do not exceed,
+  /// rounded up by less than 1 %. Returns 0 if the histogram is empty.
   [[nodiscard]] std::uint64_t Percentile(double percent) const;
 
  private:

@@ -13,20 +13,19 @@
 namespace cairn::load {
 namespace {
 
-/// Interval of the checks of connections and overdue clients.
+/// How often connections and overdue clients are checked.
 constexpr Micros kTick = 10'000;
-/// Ticks after which a slow answer is mostly forgotten: a few seconds.
+/// Time constant for the decay of the peak response time: a few seconds.
 constexpr Micros kTicksOfMemory = 256;
 constexpr Micros kMembersCallAgain = 100'000;
 constexpr Micros kProgressEvery = 200'000;
-/// Nodes that have not answered a Hello within this time are left out, if others have.
+/// Nodes that don't reply to Hello within this time are left out, provided that another node did.
 constexpr Micros kGreetingTime = 1'000'000;
-/// Replies taken from one connection in a row, so that no other waits for long.
+/// Limits the replies read from one connection at a time, so that the others don't starve.
 constexpr int kRepliesInARow = 256;
 constexpr Micros kNever = ~Micros{0};
 
-/// Open operations per connection. More would only wait at the node, where they may still be
-/// applied after their timeout.
+/// Further operations would only queue at the node, which might apply them after their timeout.
 constexpr std::size_t kMostOpen = 512;
 
 }  // namespace
@@ -128,7 +127,7 @@ Status Load::Open(NodeId node) {
   return Status::Ok();
 }
 
-/// True if every node has answered or refuses permanently.
+/// Returns true if every node has accepted this client or refused it permanently.
 bool Load::AllAnswered() const {
   return std::ranges::all_of(connections_, [](const LoadConnection& connection) {
     return connection.trusted() || client::IsLasting(connection.refusal());
@@ -145,7 +144,7 @@ std::optional<std::size_t> Load::TrustedFrom(std::size_t connection) const {
   return std::nullopt;
 }
 
-/// Opens a connection if there is none; a new one can't be trusted yet.
+/// Opens a connection if there is none. A new connection is not ready until its node replies.
 std::optional<std::size_t> Load::ConnectionTo(NodeId node) {
   const auto found = std::ranges::find_if(connections_, [node](const LoadConnection& connection) {
     return connection.node() == node && !connection.retired();
@@ -161,7 +160,7 @@ std::optional<std::size_t> Load::ConnectionTo(NodeId node) {
 
 void Load::ConnectToMembers() {
   for (const auto& [node, link] : links_) {
-    (void)ConnectionTo(node);  // it can be trusted once it has answered
+    (void)ConnectionTo(node);
   }
 }
 
@@ -192,7 +191,7 @@ void Load::TakeMembers(const api::StatusReport& report) {
     }
   }
   if (is_change) {
-    ConnectToMembers();  // The next change may take the nodes that are in use.
+    ConnectToMembers();  // The next change may remove the nodes that are in use.
   }
 }
 
@@ -268,7 +267,7 @@ bool Load::Receive() {
         break;
       }
       any = true;
-      Take(connections_[i], *reply);  // This may open a connection, so no reference to one is kept.
+      Take(connections_[i], *reply);  // May grow connections_, so hold no reference into it.
     }
   }
   return any;
@@ -453,7 +452,7 @@ bool Load::TooLate(const LoadClient& client, Micros now) const {
   return !client.transmitted() && left < std::min(2 * slow_, options_.timeout / 2);
 }
 
-/// A node that answers other clients is not silent but busy, and retransmissions make that worse.
+/// Waits longer for a node that replies to other clients: it is busy, and retries make that worse.
 bool Load::Silent(const LoadClient& client, Micros now) const {
   const LoadConnection& connection = connections_[client.connection];
   const bool answers = now - connection.heard_at() < options_.try_timeout;

@@ -1,18 +1,16 @@
 #pragma once
-// Puts a load on a cluster: many logical clients over few connections, in one thread that never
-// blocks on a single answer.
+// The load generator of `cairn bench`. It runs many logical clients over a few connections, in one
+// thread that never blocks on a single reply.
 //
-//   closed loop   every client begins its next operation as soon as the last one is settled
-//   open loop     operations fall due at a fixed rate, and any idle client takes the next one. Its
-//                 latency counts from when it was due, so a stalled cluster can't hide the delay
+//   closed loop   Each client starts its next operation as soon as the previous one finishes.
+//   open loop     Operations are due at a fixed rate, and any idle client takes the next one.
+//                 Latency counts from the due time, so a stalled cluster can't hide the delay.
 //
-// The clients do not send everything at once. Operations for which a connection has no place wait
-// here, where they are surely not applied, and those that would not be answered in time are not
-// sent at all.
+// Each connection limits its operations in flight. The rest are queued here, where they can't be
+// applied, and are never sent if their reply would come too late.
 //
-// Retries work as in an ordinary client: with the same sequence, to the leader that the last answer
-// named, or over the next connection if a node can't do the operation, is silent or is gone. The load
-// follows the table of members as such a client does, too.
+// Like an ordinary client, the generator follows changes of the members, and retries with the same
+// sequence number: at the leader that the last reply named, or on the next connection.
 
 #include <deque>
 #include <functional>
@@ -30,24 +28,23 @@ namespace cairn::load {
 struct LoadOptions {
   LoadOp op = LoadOp::kPut;
   std::uint32_t clients = 1;       ///< 1 .. kMaxLoadClients
-  std::size_t connections = 1;     ///< At least 1; client i uses connection i modulo this number.
-  std::vector<NodeId> nodes;       ///< Connection i goes to node i modulo their number. Not empty.
-  double rate = 0;                 ///< Operations per second; 0: a closed loop.
+  std::size_t connections = 1;     ///< At least 1. Client i uses connection i % connections.
+  std::vector<NodeId> nodes;       ///< Not empty. Connection i goes to nodes[i % nodes.size()].
+  double rate = 0;                 ///< Operations per second; 0 selects the closed loop.
   std::uint64_t keys = 100'000;    ///< Size of the key space.
   std::size_t value_size = 100;    ///< Bytes.
   Micros warmup = 0;               ///< Not measured.
   Micros duration = 0;             ///< Measured. Ignored for kFill, which ends by itself.
   Micros timeout = 5'000'000;      ///< For one operation with all its retries.
-  Micros try_timeout = 1'200'000;  ///< For a node to answer; then another one is asked.
+  Micros try_timeout = 1'200'000;  ///< Time for a node to reply before the next one is tried.
 };
 
-/// The progress of a run.
 struct LoadProgress {
   Micros elapsed = 0;            ///< Including the warm-up.
-  Micros total = 0;              ///< 0: unknown.
+  Micros total = 0;              ///< Planned length of the run; 0 if unknown.
   std::uint64_t operations = 0;  ///< Successes so far, including the warm-up.
   std::uint64_t errors = 0;
-  double rate = 0;  ///< Operations per second since the last call.
+  double rate = 0;  ///< Operations per second since the previous report.
 };
 
 class Load {
@@ -59,8 +56,8 @@ class Load {
   Load(const Load&) = delete;
   Load& operator=(const Load&) = delete;
 
-  /// Unavailable if no node can be reached within the timeout; the nodes' reason if all refuse. The
-  /// result contains the errors of single operations.
+  /// Runs the load; the result counts failed operations. Returns an error only if no node accepts a
+  /// connection within the timeout: a node's reason for refusing, or else kUnavailable.
   Result<LoadResult> Run(const OnProgress& on_progress);
 
  private:
@@ -78,12 +75,11 @@ class Load {
   bool Receive();
   void Take(LoadConnection& from, const api::ClientReply& reply);
   void Transmit(LoadClient& client, Micros now);
-  /// Gives up the client's place on its connection: its next transmission may use another one, or
-  /// there is none.
+  /// Removes the client from its connection's in-flight count or queue.
   void Leave(LoadClient& client);
   void LetIn(std::size_t connection, Micros now);
   void LetAllIn(Micros now);
-  /// True if the operation was never sent, and an answer would probably come too late.
+  /// Returns true if the operation was never sent, and a reply would probably come too late.
   [[nodiscard]] bool TooLate(const LoadClient& client, Micros now) const;
   [[nodiscard]] bool Silent(const LoadClient& client, Micros now) const;
   void NoteAnswer(const LoadClient& client, Micros now);
@@ -98,7 +94,7 @@ class Load {
   [[nodiscard]] Micros DueAt(std::uint64_t number) const;
   [[nodiscard]] bool Over(Micros now) const;
   void CountLate();
-  /// The connection itself if it is trusted, otherwise the next trusted one.
+  /// Returns `connection` if it is ready, or else the next connection that is ready.
   [[nodiscard]] std::optional<std::size_t> TrustedFrom(std::size_t connection) const;
   std::optional<std::size_t> ConnectionTo(NodeId node);
 
@@ -109,17 +105,17 @@ class Load {
   std::vector<LoadConnection> connections_;
   std::vector<client::Transport*> transports_;
   std::deque<LoadClient> clients_;
-  std::vector<std::uint32_t> idle_;  // the last one in the list begins first
+  std::vector<std::uint32_t> idle_;  // Indexes of idle clients; the last one starts first.
   std::optional<LoadRecorder> recorder_;
   client::ClusterView view_;
-  client::Links links_;  // They are never opened: they say who is a member, and where.
-  Slot members_at_ = 0;  // of the newest table that a node has reported
+  client::Links links_;  // Never opened; they only track the members and their addresses.
+  Slot members_at_ = 0;  // Slot of the newest member table that a node has reported.
   Micros next_members_call_ = 0;
-  bool exhausted_ = false;  // no work is left
+  bool exhausted_ = false;  // The workload has no operations left.
   Micros start_ = 0;
   std::uint64_t begun_ = 0;
   Micros next_tick_ = 0;
-  Micros slow_ = 0;  // the longest wait for an answer lately
+  Micros slow_ = 0;  // Longest recent wait for a reply; decays.
   OnProgress on_progress_;
   Micros next_progress_ = 0;
   LoadProgress said_;

@@ -7,7 +7,7 @@
 namespace cairn::load {
 namespace {
 
-// A call's id: the client's index in the low bits, above it the number of the transmission, from 1.
+// A call id has the client's index in its low bits, and the call's number (from 1) above them.
 constexpr unsigned kIndexBits = 16;
 
 }  // namespace
@@ -32,7 +32,7 @@ void LoadClient::Begin(const LoadOperation& operation, LoadWork* work, Micros du
     LoadWork::SetKey(operation.number, &std::get<api::Read>(read_).key);
     return;
   }
-  // The strings keep their memory from one put to the next.
+  // Reuse the buffers of the previous put.
   Request last = write_ ? std::move(write_->request()) : Request{};
   Request request;
   request.op = Op::kPut;

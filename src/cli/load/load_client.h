@@ -1,7 +1,7 @@
 #pragma once
-// One logical client of a load, with its own session and one open operation at a time. It makes the
-// calls and judges the answers. The load decides when a call is sent, and over which connection.
-// An answer to any transmission of an operation answers it.
+// One logical client of the load generator, with its own session and one operation at a time. It
+// builds the calls and interprets the replies; the generator decides when and where to send them. A
+// reply to any transmission of an operation can finish that operation.
 
 #include <cstdint>
 #include <functional>
@@ -17,28 +17,28 @@ namespace cairn::load {
 class LoadClient {
  public:
   enum class Verdict : std::uint8_t {
-    kStray,    ///< The reply belongs to an operation that is settled.
-    kSettled,  ///< See outcome().
-    kAgain,    ///< The node could not do it: send it again, perhaps to another node.
+    kStray,    ///< The reply is obsolete; ignore it.
+    kSettled,  ///< The operation has finished; see outcome().
+    kAgain,    ///< The node could not serve the operation; resend it, perhaps elsewhere.
   };
 
-  /// `index` is the client's number in the load, `random` makes the ids of its sessions.
+  /// `index` is the client's number in the generator. `random` generates session ids.
   LoadClient(std::uint32_t index, std::function<std::uint64_t()> random);
 
-  /// Requires: not busy.
+  /// Starts an operation without sending it. Requires: !busy().
   void Begin(const LoadOperation& operation, LoadWork* work, Micros due, Micros now);
-  /// Sends the operation, for the first time or again. `decided` is a slot that is known as decided now.
-  /// False: it was surely not sent.
+  /// Sends or resends the operation. `decided` is a slot that is known to be decided. Returns false
+  /// if the call was definitely not sent.
   bool Transmit(client::Transport* transport, Slot decided, Micros now);
   Verdict Take(const api::ClientReply& reply);
-  /// What is known of the operation when its time is up.
+  /// Returns the outcome to report if the operation times out now.
   [[nodiscard]] Code GiveUp() const {
     return is_write_ ? write_->transmissions().Unsettled() : Code::kUnavailable;
   }
-  /// Ends the operation: it is not sent again.
+  /// Ends the operation, so that it is not sent again.
   void End();
 
-  /// The client that made the call; nothing if it was not a client's call.
+  /// Returns the index of the client that made the call, or nullopt if no client made it.
   static std::optional<std::uint32_t> IndexOf(std::uint64_t call_id);
 
   [[nodiscard]] std::uint32_t index() const { return index_; }
@@ -47,39 +47,39 @@ class LoadClient {
   [[nodiscard]] Micros due() const { return due_; }
   [[nodiscard]] Micros began() const { return began_; }
   [[nodiscard]] Code outcome() const { return outcome_; }
-  /// The leader that the last answer named; 0: none.
+  /// Returns the leader that the last reply named, or 0.
   [[nodiscard]] NodeId hint() const { return hint_; }
 
-  // Fields that the load manages.
-  std::size_t connection = 0;  ///< For the next transmission.
+  // The generator manages these fields.
+  std::size_t connection = 0;  ///< Index of the connection for the next transmission.
   Micros wait_until = 0;       ///< Earliest time of the next transmission.
-  bool pausing = false;        ///< The client waits for wait_until.
-  bool followed = false;       ///< The last transmission went to a leader that an answer had named.
-  Micros pause = 0;            ///< Length of the last pause before a transmission.
+  bool pausing = false;        ///< The client waits until retry_at.
+  bool followed = false;       ///< The last transmission followed a leader hint.
+  Micros pause = 0;            ///< Length of the last backoff.
   Micros sent_at = 0;          ///< Time of the last transmission.
-  bool placed = false;         ///< The client has a place on its connection.
-  bool queued = false;         ///< The client waits for a place there.
+  bool placed = false;         ///< Counts toward its connection's in-flight limit.
+  bool queued = false;         ///< Waits because its connection is at that limit.
 
  private:
   Code Settle(const api::Answer& answer) const;
 
   std::uint32_t index_;
   ops::Session session_;
-  std::optional<ops::Write> write_;  // the last one
+  std::optional<ops::Write> write_;  // The current or last write.
   api::CallBody read_ = api::Read{};
 
   bool busy_ = false;
   Micros due_ = 0;
   Micros began_ = 0;
-  std::uint64_t calls_ = 0;          // of all operations
-  std::uint64_t first_call_ = 0;     // of this operation
-  std::uint64_t transmissions_ = 0;  // of this operation
+  std::uint64_t calls_ = 0;          // Calls made for all operations.
+  std::uint64_t first_call_ = 0;     // Number of the current operation's first call.
+  std::uint64_t transmissions_ = 0;  // Calls made for the current operation.
   bool is_write_ = false;
   Code outcome_ = Code::kOk;
   NodeId hint_ = 0;
 };
 
-/// The most clients for which call ids have room.
+/// A call id has 16 bits for the client's index.
 inline constexpr std::uint32_t kMaxLoadClients = 1U << 16;
 
 }  // namespace cairn::load

@@ -17,9 +17,9 @@ LoadConnection::LoadConnection(config::NodeAddress address,
     : address_(std::move(address)), transport_(std::move(transport)) {}
 
 void LoadConnection::Tick(Micros now) {
-  // One check is not enough: a connection with a full queue looks as if it were gone.
+  // One check is not enough: a connection with a full queue appears to be down.
   missed_ = transport_->Connected() ? 0 : missed_ + 1;
-  if (open > 0 && now > heard_at_ + kQuickAnswer) {  // A quick connection needs no system call.
+  if (open > 0 && now > heard_at_ + kQuickAnswer) {  // Saves a system call if replies come quickly.
     progress_at_ = transport_->ProgressAt().value_or(0);
   }
   if (!standing()) {

@@ -1,6 +1,6 @@
 #pragma once
-// One of the connections that a load's clients share. It sends Hello until its node has answered,
-// and again after the node was silent or the connection broke. It is trusted only after the answer.
+// A connection that the load generator's clients share. It becomes ready when its node replies to a
+// Hello, and repeats that handshake after a timeout or a disconnect.
 
 #include <cstdint>
 #include <deque>
@@ -16,32 +16,30 @@ class LoadConnection {
  public:
   LoadConnection(config::NodeAddress address, std::unique_ptr<client::Transport> transport);
 
-  /// Checks the connection, and sends Hello if necessary.
+  /// Checks the connection, and sends a Hello if the connection is up but not ready.
   void Tick(Micros now);
-  /// The node has answered the Hello. It is trusted if it is the expected node.
+  /// Makes the connection ready if the Welcome comes from the expected node.
   void Greeted(const api::Welcome& welcome);
-  /// The node refuses this client, or is not the expected one.
+  /// Records that the node refuses this client, or is not the expected node.
   void Refused(Status why);
-  /// The reason if the node refused last; otherwise ok.
+  /// Returns the reason for the last refusal, or OK if the node has accepted this client since.
   [[nodiscard]] const Status& refusal() const { return refusal_; }
-  /// The node did not answer in time.
   void Silent() { trusted_ = false; }
-  /// The node is no member any more, or has moved: the connection is never trusted again.
+  /// Disables the connection permanently, because its node was removed or has moved.
   void Retire() { retired_ = true; }
   [[nodiscard]] bool retired() const { return retired_; }
-  /// The node answered something.
   void Heard(Micros now) { heard_at_ = now; }
   [[nodiscard]] Micros heard_at() const { return heard_at_; }
-  /// Returns when a slow transfer last advanced.
+  /// Returns the time at which a slow transfer last advanced.
   [[nodiscard]] Micros progress_at() const { return progress_at_; }
 
-  // Fields that the load manages.
-  std::size_t open = 0;               ///< Clients that wait for an answer on this connection.
-  std::deque<std::uint32_t> waiting;  ///< Clients that wait for a place, or did so.
+  // The generator manages these fields.
+  std::size_t open = 0;               ///< Clients that wait for a reply on this connection.
+  std::deque<std::uint32_t> waiting;  ///< Clients that wait to send. Entries may be obsolete.
 
-  /// True if a call that is sent now will probably be answered.
+  /// Returns true if a call that is sent now will probably be answered.
   [[nodiscard]] bool trusted() const { return trusted_ && !retired_; }
-  /// False once it is certain that earlier calls will not be answered.
+  /// Returns false once it is certain that earlier calls will not be answered.
   [[nodiscard]] bool standing() const { return missed_ < 2; }
   [[nodiscard]] NodeId node() const { return address_.id; }
   [[nodiscard]] const config::NodeAddress& address() const { return address_; }
@@ -54,12 +52,12 @@ class LoadConnection {
   bool retired_ = false;
   Status refusal_;
   Micros next_hello_ = 0;
-  int missed_ = 0;  // ticks without a connection
+  int missed_ = 0;  // Consecutive ticks without a connection.
   Micros heard_at_ = 0;
   Micros progress_at_ = 0;
 };
 
-/// The ids of every Hello, and of every question for the members. Those of the clients' calls are higher.
+/// Call ids for the handshake and for member table requests. The clients' ids are higher.
 inline constexpr std::uint64_t kHelloId = 0;
 inline constexpr std::uint64_t kMembersCallId = 1;
 

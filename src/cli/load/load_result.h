@@ -1,14 +1,13 @@
 #pragma once
-// The result of one run of a load, and the recorder that computes it.
+// The result of a benchmark run, and the recorder that computes it.
 //
 //   warm-up            measured                     afterwards
 //   |------------------[begin --------------- end)--------------|
 //
-// Throughput counts the operations that succeed between begin and end. Latencies are those of the
-// operations that were due between begin and end, even if the answer comes later: otherwise the
-// slowest would be missing. In an open loop they include operations that were never begun, with the
-// time that these had waited by the end; otherwise an overload would look fast. An operation that
-// fails and overlaps the measured time counts only as an error.
+// Throughput counts the operations that succeed in the measured interval. Latency covers those that
+// were due in it, even if the reply comes later, so that the slowest are not left out. In an open
+// loop, latency also covers operations that never started, with their wait until `end`; otherwise
+// an overload would look fast. A failure that overlaps the interval counts only as an error.
 
 #include <cstdint>
 #include <map>
@@ -20,19 +19,19 @@
 namespace cairn::load {
 
 struct LoadResult {
-  Micros elapsed = 0;            ///< Length of the measured time.
-  std::uint64_t operations = 0;  ///< Successes in the measured time.
-  Histogram latency;             ///< In microseconds, from when the operation was due.
+  Micros elapsed = 0;            ///< Length of the measured interval.
+  std::uint64_t operations = 0;  ///< Successes in the measured interval.
+  Histogram latency;             ///< Microseconds from due time to reply.
   std::map<Code, std::uint64_t> errors;
   std::uint64_t not_found = 0;  ///< Reads that found no key; they count as operations.
   std::uint64_t retries = 0;    ///< Transmissions after the first one of an operation.
-  std::uint64_t late = 0;       ///< Open loop: due in the measured time but never begun.
-  Micros longest_gap = 0;       ///< Longest part of the measured time without a success.
-  std::size_t connections = 0;  ///< Connections that worked at the beginning.
+  std::uint64_t late = 0;       ///< Open loop: due in the interval but never started.
+  Micros longest_gap = 0;       ///< Longest time in the interval without a success.
+  std::size_t connections = 0;  ///< Connections that were ready at the start.
 
   [[nodiscard]] double Throughput() const;  ///< Operations per second.
   [[nodiscard]] std::uint64_t Errors() const;
-  /// The most frequent kind of error; kOk if there was none.
+  /// Returns kOk if there was no error.
   [[nodiscard]] Code WorstError() const;
 };
 
@@ -44,13 +43,13 @@ class LoadRecorder {
   void Failed(Code code, Micros due, Micros now);
   void NotFound(Micros now);
   void Retried(Micros now);
-  /// The operation was due, but the run ended before it began.
+  /// Records an operation that was due but had not started when the run ended.
   void NotBegun(Micros due);
-  /// Sets the end of the measured time, if it was not known at the beginning.
+  /// Sets the end of the measured interval, if that was not known at the start.
   void EndAt(Micros end) { end_ = end; }
 
   [[nodiscard]] Micros end() const { return end_; }
-  /// All successes, including those of the warm-up.
+  /// Returns the number of all successes, including those of the warm-up.
   [[nodiscard]] std::uint64_t successes() const { return successes_; }
   [[nodiscard]] std::uint64_t failures() const { return failures_; }
   [[nodiscard]] LoadResult Finish();

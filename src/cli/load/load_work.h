@@ -1,7 +1,7 @@
 #pragma once
-// The operations of a load. Keys have 16 bytes; they are drawn uniformly from a key space, or each
-// is used once in turn. Values have one size and begin with their key, so that a read can tell
-// whether it got the right one.
+// Generates the operations of a benchmark. Keys have 16 bytes, and are drawn uniformly from a key
+// space (kFill uses each once, in order). Values have a fixed size and begin with their key, so
+// that a read can check its result.
 
 #include <cstdint>
 #include <optional>
@@ -20,22 +20,22 @@ enum class LoadOp : std::uint8_t {
 
 struct LoadOperation {
   bool is_write = false;
-  std::uint64_t number = 0;  ///< Of the key.
+  std::uint64_t number = 0;
 };
 
 class LoadWork {
  public:
-  /// Requires: keys above 0.
+  /// Requires: keys > 0.
   LoadWork(LoadOp op, std::uint64_t keys, std::size_t value_size, std::uint64_t seed);
 
-  /// Nothing if all work is done, which happens only for kFill.
+  /// Returns the next operation, or nullopt once kFill has put every key.
   std::optional<LoadOperation> Next();
 
-  /// "bench-0000000042".
+  /// Sets `key` to a name such as "bench-0000000042".
   static void SetKey(std::uint64_t number, std::string* key);
-  /// Makes a different value each time, of bytes that can't be compressed.
+  /// Sets `value` to the key followed by new, incompressible bytes.
   void SetValue(std::string_view key, std::string* value);
-  /// True if SetValue made the value for this key, whatever its size.
+  /// Returns true if SetValue could have made this value for this key, with any value size.
   [[nodiscard]] static bool Belongs(std::string_view key, std::string_view value);
 
  private:

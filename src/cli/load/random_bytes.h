@@ -1,5 +1,5 @@
 #pragma once
-// The source of the values that the load generators write.
+// Generates the values that benchmarks write. The load generators in tests/bench use it too.
 
 #include <cstdint>
 #include <cstring>
@@ -7,7 +7,7 @@
 
 namespace cairn::load {
 
-/// Sets `bytes` to the output of SplitMix64, which does not compress. Give each call a random seed.
+/// Fills `bytes` with `size` incompressible bytes from SplitMix64. Give each call a random seed.
 inline void SetRandomBytes(std::uint64_t seed, std::size_t size, std::string* bytes) {
   bytes->resize((size + 7) / 8 * 8);
   char* const data = bytes->data();

@@ -8,7 +8,6 @@
 namespace cairn::load {
 namespace {
 
-/// The numbers of a row.
 struct Figures {
   double throughput = 0;
   std::array<double, 4> times{};  // p50, p99, p99.9, max, in milliseconds

@@ -1,6 +1,5 @@
 #pragma once
-// What `cairn bench` prints: one table row per run for people, one JSON object per run for
-// machines, and a progress line.
+// Formats the output of `cairn bench`: a table row or JSON object per run, and a progress line.
 
 #include <string>
 #include <vector>
@@ -10,30 +9,30 @@
 
 namespace cairn::load {
 
-/// One run, with its options.
+/// The options and the result of one run.
 struct BenchRun {
   std::string op;  ///< "put", "get", "mix" or "fill".
   LoadOptions options;
-  int number = 1;  ///< From 1, among the runs with the same options.
+  int number = 1;  ///< Counts the runs with the same options, from 1.
   LoadResult result;
-  double cpu = 0;  ///< Cores that the load generator itself used: 1.0 is one core all the time.
+  double cpu = 0;  ///< CPU use of the load generator itself; 1.0 is one full core.
 };
 
-/// One line with its newline.
+/// The heading and each row are one line that ends in a newline.
 [[nodiscard]] std::string BenchHeading();
 [[nodiscard]] std::string BenchRow(const BenchRun& run);
-/// The median of each column over the runs. Requires: at least one.
+/// Returns a row with the median of each column. Requires: `runs` is not empty.
 [[nodiscard]] std::string BenchMedian(const std::vector<BenchRun>& runs);
-/// What the row does not show but the reader must know: errors by kind, retries, reads that found
-/// nothing, operations that were due but never begun. Empty, or lines with their newlines.
+/// Returns a line for each problem that the row does not show: errors by kind, retries, reads that
+/// found no key, operations that never started, and missing connections. May be empty.
 [[nodiscard]] std::string BenchRemarks(const BenchRun& run);
 
-/// Fields: op clients connections nodes rate keys value_size warmup seconds run operations
-/// throughput p50_us p90_us p99_us p999_us max_us mean_us errors (an object: count by name) retries
-/// not_found late longest_gap_us cpu.
+/// Returns an object with the fields op, clients, connections, nodes, rate, keys, value_size,
+/// warmup, seconds, run, operations, throughput, p50_us, p90_us, p99_us, p999_us, max_us, mean_us,
+/// errors (counts by name), retries, not_found, late, longest_gap_us and cpu.
 [[nodiscard]] text::Json BenchJson(const BenchRun& run);
 
-/// One line without a newline.
+/// Returns the progress line, without a newline.
 [[nodiscard]] std::string BenchProgress(const BenchRun& run, const LoadProgress& progress);
 
 }  // namespace cairn::load

@@ -1,16 +1,17 @@
 #pragma once
-// Lets a verb end in order when it is told to: by Ctrl-C, SIGTERM or SIGHUP.
+// Lets a command shut down cleanly on an interrupt: SIGINT (Ctrl-C), SIGTERM or SIGHUP. Signals
+// that the process ignores stay ignored, as nohup expects.
 
 namespace cairn::cli {
 
-/// From now on these signals are only noted. Those that are ignored stay ignored, as nohup wants it.
+/// Makes interrupts only record their signal, for TakeInterrupt.
 void CatchEnd();
-/// From now on these signals write `words` to standard error, and end the process as they do by default.
-/// Those that are ignored stay ignored. Requires: `words` is a constant.
+/// Makes interrupts write `message` to standard error and then terminate the process as usual.
+/// `message` must stay valid for the rest of the process.
 void SayAtEnd(const char* words);
-/// The signal that came since the last call; 0: none.
+/// Returns the signal that has arrived since the last call, or 0.
 [[nodiscard]] int TakeEnd();
-/// Whether the last signal was a Ctrl-C on the terminal, which the whole process group gets.
+/// Returns true if the last signal was Ctrl-C on the terminal, which the whole process group gets.
 [[nodiscard]] bool EndWasTyped();
 
 }  // namespace cairn::cli

@@ -12,7 +12,6 @@
 namespace cairn::cli {
 namespace {
 
-/// The arguments of one verb.
 struct LeaseWords {
   std::string id;
   std::uint32_t seconds = 0;
@@ -31,7 +30,6 @@ std::string LeaseText(const api::LeaseState& lease) {
          text::SecondsText(lease.left) + " left\n";
 }
 
-/// Prints the result of a request about one lease.
 int Say(const Context& context, const std::string& op, const client::OperationResult& result,
         const std::vector<api::LeaseState>& leases) {
   std::ostream& out = *context.streams.out;
@@ -161,7 +159,7 @@ CLI::Option* AddCommandArgument(CLI::App* verb, std::vector<std::string>* comman
     *command = typed;
     return true;
   };
-  // CLI11 would split a word such as [1,2] if it took extra arguments, so it expects very many instead.
+  // With extra arguments allowed, CLI11 would split "[1,2]". So expect very many arguments instead.
   return verb->add_option("COMMAND", take, "the command and its arguments, after --")
       ->expected(CLI::detail::expected_max_vector_size, -1)
       ->allow_extra_args(false)

@@ -1,6 +1,7 @@
 #pragma once
-// The verbs of leases: lease grant, keep-alive, revoke, ttl and list; and lock, which runs a command
-// while it holds a lock.
+// The commands that use leases: `lease grant`, `keep-alive`, `revoke`, `ttl` and `list`; `lock`,
+// which runs a command while holding a lock; and `elect`, which campaigns in a leader election.
+// Locks and elections use the queue of client/recipes/lock_queue.h.
 
 #include <memory>
 
@@ -8,10 +9,10 @@
 
 namespace cairn::cli {
 
-/// `context` outlives the parsing.
+/// Registers all these commands with `app`.
 void AddLeaseCommands(CLI::App* app, const std::shared_ptr<Context>& context);
 
-/// Adds the argument COMMAND, whose words are taken exactly as typed.
+/// Adds the positional argument COMMAND, which is stored in `command` exactly as typed.
 CLI::Option* AddCommandArgument(CLI::App* verb, std::vector<std::string>* command);
 
 }  // namespace cairn::cli

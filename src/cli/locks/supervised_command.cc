@@ -23,7 +23,7 @@
 namespace cairn::cli {
 namespace {
 
-/// How often the supervisor looks at the deadline and at its parent.
+/// How often the supervisor checks the deadline and its parent.
 constexpr timespec kSupervisorLooks = {0, 20'000'000};
 
 Status NoProcess() {
@@ -34,7 +34,7 @@ int ExitCodeOf(int status) {
   return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
-/// All processes of the machine, by their parents (proc(5)).
+/// Maps each process of the machine to its children (proc(5)).
 std::multimap<pid_t, pid_t> ChildrenOfAll() {
   std::multimap<pid_t, pid_t> children;
   std::error_code error;
@@ -65,8 +65,8 @@ void SignalDescendants(int signal) {
   }
 }
 
-/// Waits until a child ends or a signal comes, kSupervisorLooks at most. It does not wait if `child` has
-/// ended already.
+/// Waits up to one poll interval for a child to exit or a signal to arrive. Returns at once if
+/// `child` has already exited.
 void AwaitChild(pid_t child = 0) {
   sigset_t child_ends;
   ::sigemptyset(&child_ends);
@@ -80,7 +80,7 @@ void AwaitChild(pid_t child = 0) {
   }
 }
 
-/// Returns when none is left. They get SIGKILL at `kill_at`, or once `must_kill` is set.
+/// Sends SIGTERM, then SIGKILL at `kill_at` or once `must_kill` is set. Returns when all are gone.
 void EndDescendants(Micros kill_at, const std::atomic<bool>& must_kill) {
   SignalDescendants(SIGTERM);
   for (pid_t ended = 0; (ended = ::waitpid(-1, nullptr, WNOHANG)) >= 0;) {
@@ -99,8 +99,8 @@ bool HasATerminal() {
   return terminal >= 0 && ::close(terminal) == 0;
 }
 
-/// Starts the command in that process group; 0: in a new one. Returns what to send signals to: the new
-/// group, or else the process alone. 0 if there is no process.
+/// Starts the command in the process group `group`, or in a new group if that is 0. Returns the
+/// target for kill(2), which is the new group or else the process alone, or 0 on failure.
 pid_t Spawn(const std::vector<std::string>& command, pid_t group) {
   std::vector<char*> words;
   for (const std::string& word : command) {
@@ -120,7 +120,7 @@ pid_t Spawn(const std::vector<std::string>& command, pid_t group) {
   if (child < 0) {
     return 0;
   }
-  ::setpgid(child, group);  // both do it: whoever is first
+  ::setpgid(child, group);  // The child does this too, because either process may run first.
   return group == 0 ? -child : child;
 }
 
@@ -130,7 +130,7 @@ struct SupervisedCommand::Shared {
   std::atomic<Micros> deadline;
   std::atomic<bool> overdue;
   std::atomic<int> interruption;
-  std::atomic<bool> typed;  // a Ctrl-C that the supervisor has not yet seen
+  std::atomic<bool> typed;  // A Ctrl-C that the supervisor has not handled yet.
   std::atomic<bool> must_kill;
 };
 
@@ -151,13 +151,13 @@ Result<SupervisedCommand> SupervisedCommand::Start(const std::vector<std::string
                         [](Shared* shared) { ::munmap(shared, sizeof(Shared)); });
   // This process takes over if the supervisor is killed.
   started.adopts_orphans_ = ::prctl(PR_SET_CHILD_SUBREAPER, 1) == 0;
-  std::signal(SIGCHLD, SIG_DFL);  // If it is ignored, exit codes are lost.
+  std::signal(SIGCHLD, SIG_DFL);  // Exit codes are lost if SIGCHLD is ignored.
   const pid_t parent = ::getpid();
-  // Only the group of this process may read its terminal, as ssh and sudo do whatever their input is.
+  // Only this process group may read the terminal, which ssh and sudo do whatever their stdin is.
   const pid_t group = !started.is_unattended_ && HasATerminal() ? ::getpgrp() : 0;
   started.supervisor_ = ::fork();
-  if (started.supervisor_ == 0) {  // Other threads are gone; the allocator is made for that.
-    ::setpgid(0, 0);               // What stops or kills the group of the parent does not reach it.
+  if (started.supervisor_ == 0) {  // Other threads are gone, but the allocator is fork-safe.
+    ::setpgid(0, 0);               // Escapes signals that stop or kill the parent's group.
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     if (started.is_unattended_) {
       ::dup2(::open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
@@ -192,7 +192,8 @@ int SupervisedCommand::Supervise(pid_t parent, pid_t command) const {
       shared_->interruption = signal;
       ::kill(command, signal);
     }
-    // Within that group the command got the Ctrl-C itself, and many skip their clean-up at a second one.
+    // A command in the parent's group has already received the Ctrl-C, and many programs skip their
+    // cleanup on a second one.
     if (shared_->typed.exchange(false) && ::getpgid(std::abs(command)) != ::getpgid(parent)) {
       ::kill(command, SIGINT);
     }
@@ -214,7 +215,7 @@ int SupervisedCommand::interruption() const { return shared_->interruption; }
 
 std::optional<int> SupervisedCommand::TakeExitCode() const {
   int status = 0;
-  // It fails if the interruption of another command has made this process collect all its children.
+  // waitpid fails if this process reaped all its children when another command was interrupted.
   const bool ended = ::waitpid(supervisor_, &status, WNOHANG) != 0;
   if (const int signal = TakeEnd(); signal != 0) {
     shared_->interruption = signal;
@@ -229,7 +230,7 @@ std::optional<int> SupervisedCommand::TakeExitCode() const {
   }
   if (WIFSIGNALED(status)) {
     EndDescendants(0, shared_->must_kill);
-  } else if (interruption() != 0) {  // The command may have ended before the supervisor knew that.
+  } else if (interruption() != 0) {  // The command may have exited before the supervisor knew.
     EndDescendants(std::min<Micros>(system::MonotonicNow(), shared_->deadline) + grace_,
                    shared_->must_kill);
   }

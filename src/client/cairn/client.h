@@ -3,12 +3,12 @@
 //
 //     std::string error;
 //     const auto client = cairn::Client::Open({.cluster_file = "cluster.toml"}, &error);
-//     if (client == nullptr) { … error is a sentence … }
-//     if (const auto put = client->Put("key", "value"); !put.ok()) { … put.message … }
+//     if (client == nullptr) { … report error … }
+//     if (const auto put = client->Put("key", "value"); !put.ok()) { … report put.message … }
 //
-// A client may be used by many threads at once. It has two threads and one set of connections of its
-// own. Every write is applied at most once, however often it is sent. A write whose outcome can't
-// be known is always reported as kUnknown.
+// A Client is thread-safe, and has its own background threads and connections. Every write is
+// applied at most once, however often the client resends it. A write whose outcome can't be
+// determined is always reported as kUnknown.
 //
 // Concurrent operations are applied in any order. If the order matters, wait for the first reply
 // before you start the second operation.
@@ -29,48 +29,49 @@ class Lease;
 class Client {
  public:
   struct Options {
-    /// The cluster file (docs/reference/configuration.md). Empty: the one that the commands find.
+    /// The cluster file (docs/reference/configuration.md). If empty, it is found as `cairn` does.
     std::string cluster_file;
-    /// The client's key file, if the cluster file has keys. Empty: $CAIRN_KEY, else keys/client.key
-    /// beside the cluster file, else cairn/client.key in $XDG_CONFIG_HOME.
+    /// The client's key file, if the cluster uses keys. Defaults to $CAIRN_KEY, else
+    /// keys/client.key beside the cluster file, else cairn/client.key in $XDG_CONFIG_HOME or
+    /// ~/.config.
     std::string key_file = {};
-    /// For one operation, including all retries. For concurrent operations: the longest time in
-    /// which none of them is settled.
+    /// The timeout for one operation, including all retries. For concurrent operations, it restarts
+    /// whenever one of them finishes.
     std::chrono::microseconds timeout = std::chrono::seconds(5);
-    /// The node to ask first; 0: any.
+    /// The node to try first; 0 means any.
     unsigned preferred_node = 0;
-    /// Ranges ask the nodes in turn, so that all share the work. They are linearizable all the same.
+    /// Sends range reads to the nodes in rotation, to spread the load. They stay linearizable.
     bool spread_ranges = false;
   };
 
   enum class Outcome : std::uint8_t {
     kOk,
     kNotFound,         ///< There is no such key; nothing was applied.
-    kConditionFailed,  ///< A comparison of a transaction did not hold: `otherwise` was applied.
+    kConditionFailed,  ///< A transaction's comparison failed; `otherwise` was applied.
     kUsage,            ///< The request is invalid; nothing was applied.
-    kUnavailable,      ///< Surely not applied; a retry may succeed later.
-    kFull,             ///< Surely not applied: a disk or a table of the cluster is full.
-    /// The write may be applied, now or later, even after a read has missed it. Repeat it only if it
-    /// has a condition or if two copies do no harm.
+    kUnavailable,      ///< Definitely not applied; a retry may succeed later.
+    kFull,             ///< Definitely not applied: a disk or a table of the cluster is full.
+    /// The write may be applied, now or later, even after a read has missed it. Repeat it only if
+    /// it is conditional or if applying it twice does no harm.
     kUnknown,
     kDenied,
-    kIntegrity,  ///< A node sent data that does not verify, or belongs to another cluster.
+    kIntegrity,  ///< A node sent data that fails verification, or belongs to another cluster.
     kOther,
-    // Nothing was applied:
-    kNoLease,  ///< There is no such lease; it may have ended.
-    kTooLarge,  ///< The range of a transaction, or a lease, has too many keys; or too many leases exist.
+    // With the remaining outcomes, nothing was applied.
+    kNoLease,         ///< There is no such lease; it may have ended.
+    kTooLarge,        ///< Too many keys in a transaction's range or on a lease, or too many leases.
     kCompacted,       ///< The revision can no longer be read.
     kFutureRevision,  ///< The store has not reached the revision.
   };
 
   struct Reply {
     Outcome outcome = Outcome::kOk;
-    std::string message;  ///< A sentence for a person, unless ok.
+    std::string message;  ///< Describes the error, for people.
     std::string value;    ///< Gets only: any bytes, at most 1,552 KiB.
-    /// The block in which a write was decided, or at which a get has read.
+    /// The block in which a write was decided, or at which a get was served.
     std::uint64_t slot = 0;
-    unsigned leader = 0;  ///< The current leader; 0: not known.
-    /// The store's, right after a write or when a get or a range has read; 0: not known.
+    unsigned leader = 0;  ///< The current leader; 0 if unknown.
+    /// The store's revision right after a write, or at the time of a read; 0 if unknown.
     std::uint64_t revision = 0;
 
     [[nodiscard]] bool ok() const { return outcome == Outcome::kOk; }
@@ -86,47 +87,47 @@ class Client {
   struct Entry {
     std::string key;
     std::string value;
-    std::uint64_t slot = 0;      ///< The block that last wrote the key,
-    std::uint64_t revision = 0;  ///< and the revision that this made.
+    std::uint64_t slot = 0;      ///< The block that last wrote the key.
+    std::uint64_t revision = 0;  ///< The revision of that write.
     std::uint64_t created = 0;   ///< The revision at which the key was created.
-    std::uint64_t version = 0;   ///< The number of puts since then. Changes: 0 if it was deleted.
-    std::uint64_t lease = 0;     ///< Its end deletes the key; 0: none.
-    /// Of changes and of history: when that was, by the leader's clock, in microseconds since the Unix epoch.
+    std::uint64_t version = 0;   ///< Puts since the key's creation; 0 marks a deletion.
+    std::uint64_t lease = 0;     ///< The key is deleted when this lease ends; 0 if none.
+    /// Next and History only: the leader's time of the write, in Unix microseconds.
     std::uint64_t time = 0;
   };
 
-  /// One key, or the keys from `key` on and before `end` (empty: to the end).
+  /// The single key `key` or, if `end` is set, the range [key, end). An empty `end` is unbounded.
   struct Keys {
     std::string key;
     std::optional<std::string> end = std::nullopt;
   };
 
-  /// Compares what the store holds. An absent key has numbers of 0, and no value: a comparison of its
-  /// value does not hold. Of a range, every key must satisfy it.
+  /// A condition of a transaction. An absent key has 0 in all numeric fields, and fails every
+  /// comparison of its value. For a range, every key must satisfy the condition.
   struct Compare {
     enum class Field : std::uint8_t { kValue = 1, kVersion, kCreated, kRevision, kLease };
     enum class Relation : std::uint8_t { kEqual = 1, kNotEqual, kLess, kGreater };
     Keys keys;
     Field field = Field::kValue;
     Relation relation = Relation::kEqual;
-    std::string value = {};    ///< The operand of kValue,
-    std::uint64_t number = 0;  ///< and of the others.
+    std::string value = {};    ///< The operand for Field::kValue.
+    std::uint64_t number = 0;  ///< The operand for the other fields.
   };
 
   struct Step {
     Operation::Kind kind = Operation::Kind::kPut;
-    Keys keys;                ///< Puts: one key.
+    Keys keys;                ///< A put takes a single key.
     std::string value = {};   ///< Puts only.
-    std::uint64_t limit = 0;  ///< Gets: maximum number of entries; 0: none is set.
+    std::uint64_t limit = 0;  ///< Gets: maximum number of entries; 0 means no limit.
     bool previous = false;    ///< Puts and deletes: return what was replaced or deleted.
-    std::uint64_t lease = 0;  ///< Puts: delete the key when this lease ends; 0: none.
-    bool keep_value = false;  ///< Puts of a key that exists: leave its value as it is,
-    bool keep_lease = false;  ///< and its lease. kNotFound if there is no such key.
-    bool keys_only = false;   ///< Gets: leave the values out.
+    std::uint64_t lease = 0;  ///< Puts: delete the key when this lease ends; 0 for none.
+    bool keep_value = false;  ///< Puts: keep the value. kNotFound if the key is absent.
+    bool keep_lease = false;  ///< Puts: keep the lease. kNotFound if the key is absent.
+    bool keys_only = false;   ///< Gets: omit the values.
   };
 
-  /// If all comparisons hold, the steps in `then` run, else those in `otherwise`: as a whole, at most
-  /// once. Up to 128 of each, and as many bytes in all as one value may have.
+  /// Atomically runs `then` if all comparisons hold, or else `otherwise`. Each list has at most 128
+  /// elements, and the whole transaction has the size limit of one value.
   struct Transaction {
     std::vector<Compare> compares = {};
     std::vector<Step> then = {};
@@ -134,41 +135,42 @@ class Client {
   };
 
   struct TransactionReply {
-    /// kOk, or kConditionFailed if `otherwise` ran. Any other outcome as for a put.
+    /// kOk if `then` ran, kConditionFailed if `otherwise` ran, or an error as for Put.
     Reply reply;
     struct Result {
       std::uint64_t count = 0;     ///< Keys found or deleted.
-      bool more = false;           ///< Entries are missing: of the limit, or beyond 256 KiB in all.
-      std::vector<Entry> entries;  ///< Those found, replaced or deleted.
+      bool more = false;           ///< Entries were cut off by `limit`, or at 256 KiB in total.
+      std::vector<Entry> entries;  ///< The entries that were found, replaced or deleted.
     };
-    /// One for each step that ran. Empty if an answer was lost, and the cluster remembers only the
-    /// outcome when it is asked again.
+    /// One result for each step that ran. Empty if the reply was lost, and the cluster could report
+    /// only the outcome on the retry.
     std::vector<Result> results;
   };
 
-  /// What a watch reads, and how far it has come. It may be kept, even over a restart of the program,
-  /// and continued by any client.
+  /// The keys and the position of a watch. It can be saved, even across a restart of the
+  /// application, and resumed by any client.
   struct Watch {
     Keys keys;
-    std::uint64_t revision = 0;  ///< Changes after this revision come next,
-    std::uint32_t skip = 0;      ///< except so many of the next one, which were read already.
-    bool begun = false;  ///< Set by Next. A compaction (etcd's clients) does not end it then.
+    std::uint64_t revision = 0;  ///< The changes after this revision come next.
+    std::uint32_t skip = 0;      ///< Changes of the next revision that were already read.
+    bool begun = false;  ///< Set by Next. From then on, a compaction does not end the watch.
   };
 
   struct NodeStatus {
     unsigned node = 0;
     bool reachable = false;
     std::string role;           ///< "leader", "follower", "candidate", "learner", "forming".
-    bool quorum = false;        ///< It leads with a majority, or hears a leader that does.
-    std::uint64_t decided = 0;  ///< The last slot that it knows as decided.
-    unsigned leader = 0;        ///< 0: none known.
-    std::string message;        ///< Its situation, or why it can't be reached: a sentence.
+    bool quorum = false;        ///< The node leads a majority, or follows a leader that does.
+    std::uint64_t decided = 0;  ///< The last slot that the node knows as decided.
+    unsigned leader = 0;        ///< 0 if unknown.
+    std::string message;        ///< Describes the node's state, or why it is unreachable.
   };
 
   struct Block {
     struct Request {
-      /// "put", "del"; "genesis", "form", "readmit", "recover"; "hidden": this client's key has no access
-      /// to it, and the value is its hash (32 bytes).
+      /// For example "put" or "del", or the cluster's own "genesis", "form", "readmit" or
+      /// "recover". "hidden" if this client may not read the request; `value` is then its 32-byte
+      /// hash.
       std::string operation;
       std::string key;
       std::string value;
@@ -176,8 +178,8 @@ class Client {
       std::uint64_t sequence = 0;
     };
     std::uint64_t slot = 0;
-    std::string hash;        ///< SHA-256 of its header, 64 hexadecimal digits.
-    std::string previous;    ///< Hash of the block before it.
+    std::string hash;        ///< SHA-256 of the header, 64 hexadecimal digits.
+    std::string previous;    ///< Hash of the previous block.
     std::uint64_t time = 0;  ///< The leader's clock: microseconds since the Unix epoch.
     bool decided = false;
     std::vector<Request> requests;
@@ -185,28 +187,28 @@ class Client {
 
   /// What a receipt proves: the cluster decided this request.
   struct Proven {
-    Block::Request request;  ///< Without a value if the receipt shows only its hash.
+    Block::Request request;  ///< The value is empty if the receipt shows only its hash.
     std::string value_hash;  ///< SHA-256 of the value, 64 hexadecimal digits.
-    std::uint64_t slot = 0;  ///< The request's block,
-    std::uint64_t time =
-        0;  ///< and its time: the leader's clock, microseconds since the Unix epoch.
-    /// When a majority of the nodes signed: the median of their clocks, in the same unit.
+    std::uint64_t slot = 0;  ///< The request's block.
+    /// The block's time, as in Block.
+    std::uint64_t time = 0;
+    /// When a majority signed: the median of their clocks, in microseconds since the Unix epoch.
     std::uint64_t signed_at = 0;
   };
 
-  /// What a request did, as a majority of the nodes has signed it.
+  /// The changes that a request made, as signed by a majority of the nodes.
   struct ProvenOutcome {
     struct Change {
       std::string key;
-      std::string value_hash;     ///< Of a put: SHA-256, 64 hexadecimal digits. Empty: a delete.
+      std::string value_hash;     ///< SHA-256, 64 hexadecimal digits; empty for a delete.
       std::uint64_t deleted = 0;  ///< The number of deleted keys from `key` to `last_key`.
       std::string last_key;
     };
-    std::uint64_t revision = 0;  ///< 0: the request changed no key.
+    std::uint64_t revision = 0;  ///< 0 if the request changed no key.
     std::vector<Change> changes;
   };
 
-  /// All keys that existed in a range at one revision, as a majority of the nodes has signed them.
+  /// All keys that existed in a range at one revision, as signed by a majority of the nodes.
   struct ProvenEntries {
     struct Item {
       std::string key;
@@ -217,12 +219,12 @@ class Client {
       std::uint64_t version = 0;
       std::uint64_t lease = 0;
     };
-    std::string from;  ///< The range begins with this key,
-    std::string to;    ///< and ends before this one. Empty: it has no end.
-    std::string
-        next;  ///< If not empty, the proof ends before this key, and the next part begins there.
+    std::string from;  ///< The start of the range, inclusive.
+    std::string to;    ///< The end of the range, exclusive; empty if unbounded.
+    /// If not empty, the key at which the proof's next part begins.
+    std::string next;
     std::uint64_t revision = 0;
-    bool is_newest = false;       ///< Whether that was the newest revision when the nodes signed.
+    bool is_newest = false;       ///< `revision` was the newest when the nodes signed.
     std::uint64_t signed_at = 0;  ///< As in Proven.
     std::vector<Item> items;
   };
@@ -241,98 +243,98 @@ class Client {
     std::string to;
     std::uint64_t first_revision = 0;
     std::uint64_t last_revision = 0;
-    /// The last revision at which the cluster was restored or imported, if that is in the span, or 0.
+    /// The last revision in the span at which the cluster was restored or imported, or 0.
     std::uint64_t skipped_after = 0;
     bool is_newest = false;
-    /// The span runs from the empty store to the newest revision, crosses no restore, and has no overwrite
-    /// or delete.
+    /// The span runs from the empty store to the newest revision, crosses no restore, and has no
+    /// overwrite or delete.
     bool is_append_only = false;
-    std::uint64_t signed_at = 0;  ///< Of the oldest part.
+    std::uint64_t signed_at = 0;  ///< As in Proven, for the oldest part.
     std::vector<Item> items;
   };
 
-  /// Reads the cluster file. The first operation connects. Returns null, with a sentence in
-  /// `error`, if the file can't be used.
+  /// Creates a client, which connects on its first operation. Returns null and sets `error` if the
+  /// options, the cluster file or the key file are invalid.
   static std::unique_ptr<Client> Open(const Options& options, std::string* error);
-  /// Waits for operations in flight. Those not yet sent are reported as kUnavailable.
+  /// Waits for operations in flight. Operations that were not yet sent fail with kUnavailable.
   ~Client();
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
   Reply Put(const std::string& key, const std::string& value);
-  /// kNotFound if the key did not exist.
+  /// Returns kNotFound if the key did not exist.
   Reply Del(const std::string& key);
-  /// Deletes any number of keys, and sets `deleted`, if not null, to that number; it may be 0. One
-  /// transaction deletes all of them. Other operations of this client wait meanwhile.
+  /// Deletes any number of keys in one transaction, and sets `deleted`, if not null, to their
+  /// count, which may be 0. Blocks this client's other operations.
   Reply DelRange(const Keys& keys, std::uint64_t* deleted = nullptr);
-  /// Linearizable: it sees every write that was acknowledged before it began.
+  /// Reads linearizably: the read sees every write that was acknowledged before it began.
   Reply Get(const std::string& key);
-  /// Visits the keys from `first` on and before `end` (empty: no upper end) in byte order.
-  /// `Range(prefix, EndOfPrefix(prefix), …)` visits the keys that begin with the prefix. All entries
-  /// show the store at one revision. `visit` is called on the client's thread; it must neither wait
-  /// for this client nor throw.
+  /// Visits the keys in [first, end) in byte order, all at one revision. An empty `end` is
+  /// unbounded; `Range(prefix, EndOfPrefix(prefix), …)` visits the keys with a prefix. `visit` runs
+  /// on the client's thread, and must neither wait for this client nor throw.
   Reply Range(const std::string& first, const std::string& end,
               const std::function<void(const Entry&)>& visit);
   struct RangeOptions {
-    std::uint64_t limit = 0;     ///< The most entries to visit; 0: all.
-    std::uint64_t revision = 0;  ///< The store as it was at this revision; 0: as it is.
-    bool keys_only = false;      ///< Leaves the values out.
-    bool descending = false;     ///< The last key first. It counts the whole range before.
+    std::uint64_t limit = 0;     ///< Maximum number of entries; 0 means no limit.
+    std::uint64_t revision = 0;  ///< The revision to read; 0 means the newest.
+    bool keys_only = false;      ///< Omits the values.
+    bool descending = false;     ///< Reverse order. This first counts the whole range.
   };
   Reply Range(const Keys& keys, const RangeOptions& options,
               const std::function<void(const Entry&)>& visit);
-  /// Sets `count` to the number of these keys.
+  /// Sets `count` to the number of keys in the range.
   Reply Count(const Keys& keys, std::uint64_t* count);
-  /// Visits the versions of the key, newest first, `limit` at most (0: all); of a deletion, `version` is 0.
-  /// kNotFound if there are none.
+  /// Visits up to `limit` (0: all) versions of the key, newest first. A deletion has `version` 0.
+  /// Returns kNotFound if there are no versions.
   Reply History(const std::string& key, std::uint64_t limit,
                 const std::function<void(const Entry&)>& visit);
   TransactionReply Transact(const Transaction& transaction);
-  /// Does not wait; see RunAsync.
+  /// Like Transact, but returns immediately; see RunAsync.
   std::future<TransactionReply> TransactAsync(const Transaction& transaction);
 
-  /// Like Put, and sets `receipt` to the bytes of a receipt: it proves to anybody, years later and
-  /// without a cluster, that the put was decided (docs/use/proofs.md). This takes up to 0.1 s longer,
-  /// because a majority must sign. Other operations of this client wait meanwhile. If the put is ok and
-  /// the receipt can't be had, `receipt` is empty and the message says why: try Receipt later.
+  /// Like Put, and sets `receipt` to a file that proves offline, to anybody, that the put was
+  /// decided (docs/use/proofs.md). Takes up to 0.1 s longer, because a majority must sign, and
+  /// blocks this client's other operations. If only the receipt fails, the reply is ok, `receipt`
+  /// is empty, and the message gives the reason; call Receipt later.
   Reply Put(const std::string& key, const std::string& value, std::string* receipt);
-  /// The receipt of the last write of the key. kNotFound if there is no such key.
+  /// Fetches the receipt of the key's last write. Returns kNotFound if there is no such key.
   Reply Receipt(const std::string& key, std::string* receipt);
-  /// The receipt of the put or delete that made the version which the key had at the revision.
+  /// Fetches the receipt of the put or delete that produced the key's version at `revision`.
   Reply ReceiptAt(const std::string& key, std::uint64_t revision, std::string* receipt);
-  /// If a transaction has other values too, the key's receipt shows only hashes, unless `show` is true.
+  /// By default, a key's receipt shows only hashes of the other values in the same transaction. If
+  /// `show` is true, later receipts show those values.
   void ShowWholeRequests(bool show);
-  /// If true, later receipts leave out the outcome: they prove only that a request was decided.
+  /// If `omit` is true, later receipts prove only that a request was decided, not its outcome.
   void OmitOutcomes(bool omit);
-  /// Checks a receipt without a cluster, and sets `proven` if the reply is ok. `cluster_key`: the line
-  /// that `cairn key` prints; get it from somebody you trust. kIntegrity: the message says what is wrong.
+  /// Verifies a receipt offline, and sets `proven` on success. `cluster_key` is the line that
+  /// `cairn key` prints; get it from a source that you trust. Returns kIntegrity for a bad receipt.
   static Reply CheckReceipt(const std::string& receipt, const std::string& cluster_key,
                             Proven* proven);
-  /// The same for a cluster that was restored or recovered. `recoveries`: each SLOT:HASH that `cairn restore`
-  /// or `cairn recover` has printed; get them from somebody you trust, too.
+  /// Verifies a receipt of a cluster that was restored or recovered. `recoveries` lists each
+  /// SLOT:HASH that `cairn restore` or `cairn recover` printed; these need a trusted source too.
   static Reply CheckReceipt(const std::string& receipt, const std::string& cluster_key,
                             const std::vector<std::string>& recoveries, Proven* proven);
-  /// Checks a receipt likewise, and sets what its request did. kUsage if the receipt has no outcome.
+  /// Like CheckReceipt, but sets the request's `outcome`. Returns kUsage if the receipt has none.
   static Reply CheckOutcome(const std::string& receipt, const std::string& cluster_key,
                             const std::vector<std::string>& recoveries, ProvenOutcome* outcome);
 
-  /// Gets a proof of the key's value, or of its absence, at the revision. 0: the newest one.
+  /// Fetches a proof of the key's value, or of its absence, at `revision` (0: the newest).
   Reply ProveKey(const std::string& key, std::uint64_t revision, std::string* proof);
-  /// Gets a proof of all keys that begin with the prefix. A long range has several parts.
+  /// Fetches a proof of all keys that begin with `prefix`. A long range has several parts.
   Reply ProvePrefix(const std::string& prefix, std::uint64_t revision,
                     std::vector<std::string>* parts);
-  /// Checks such a proof without a cluster, like CheckReceipt. Compare its range with the one you expect.
+  /// Verifies a proof of keys offline, like CheckReceipt. Check that its range is what you expect.
   static Reply CheckEntries(const std::string& proof, const std::string& cluster_key,
                             const std::vector<std::string>& recoveries, ProvenEntries* entries);
-  /// Gets a proof of all puts and deletes under the prefix, from revision `first` (0: the oldest that is not
-  /// pruned) to `last` (0: the newest).
+  /// Fetches a proof of all puts and deletes under `prefix`, from revision `first` (0: the oldest
+  /// that is not pruned) to `last` (0: the newest).
   Reply ProveChanges(const std::string& prefix, std::uint64_t first, std::uint64_t last,
                      std::vector<std::string>* parts);
-  /// Checks all parts of such a proof without a cluster. Compare its range and span with those you expect.
+  /// Verifies a whole proof of changes offline. Check that its range and span are what you expect.
   static Reply CheckChanges(const std::vector<std::string>& parts, const std::string& cluster_key,
                             const std::vector<std::string>& recoveries, ProvenChanges* changes);
 
-  /// The options of `cairn verify` with the same names.
+  /// Requirements on a proof. They match the options of `cairn verify` with the same names.
   struct Demands {
     std::optional<std::string> head = {};  ///< The content of any recent proof that you trust.
     bool newest = false;
@@ -340,64 +342,65 @@ class Client {
     std::vector<std::string> absent = {};  ///< Implies `newest`, unless `at` is set.
     std::optional<std::uint64_t> at = {};
   };
-  /// Checks one proof of any kind, with all its parts. Returns kIntegrity if it fails a demand, lacks a part
-  /// or belongs to a history that a restore abandoned. Only this check, with a head, notices retired keys.
+  /// Verifies one proof of any kind, with all its parts. Returns kIntegrity if it fails a demand,
+  /// lacks a part, or belongs to a history that a restore abandoned. This is the only check that
+  /// detects retired keys, and only if `demands.head` is set.
   static Reply CheckDemands(const std::vector<std::string>& parts, const std::string& cluster_key,
                             const std::vector<std::string>& recoveries, const Demands& demands);
 
   struct LeaseOptions {
-    /// For so long the cluster waits for a program that no longer keeps its lease alive: 1 s to a year.
+    /// The time to live: how long the lease lasts without a renewal. From 1 s to 365 days.
     std::chrono::seconds life = std::chrono::seconds(10);
-    /// Called once, on a thread of the lease, when the lease is lost. It must not destroy the lease.
+    /// Called once, on the lease's thread, if the lease is lost. It must not destroy the lease.
     std::function<void()> lost = nullptr;
   };
-  /// Makes a lease that keeps itself alive, and sets `lease` if the reply is ok. Keys that are put with
-  /// its id (Step::lease) exist as long as the object does.
+  /// Creates a lease that renews itself, and sets `lease` on success. Keys that are put with its id
+  /// (Step::lease) exist until the object is destroyed or the lease is lost.
   Reply HoldLease(const LeaseOptions& options, std::unique_ptr<Lease>* lease);
-  /// Waits until no other program holds the lock `name`, and takes it; programs that wait get it in
-  /// turn. The lock is held until the object is destroyed, or its lease is lost. kUnavailable: it was
-  /// not free within `patience`. `cairn lock` takes the same locks.
+  /// Acquires the lock `name`; waiters get it in the order of their arrival. The lock is held until
+  /// `lock` is destroyed or its lease is lost. Returns kUnavailable if the timeout `patience`
+  /// expires first. `cairn lock` uses the same locks.
   Reply Lock(const std::string& name, std::chrono::microseconds patience,
              const LeaseOptions& options, std::unique_ptr<Lease>* lock);
 
-  /// Makes a lease that nobody keeps alive, and sets `lease` to its id. It ends when it was not kept
-  /// alive for `life`; then the keys that were put with it are deleted.
+  /// Creates a lease that the caller must renew, and sets `lease` to its id. The lease expires
+  /// after `life` without a KeepAlive, which deletes the keys that were put with it.
   Reply GrantLease(std::chrono::seconds life, std::uint64_t* lease);
-  /// Gives the lease its full life again. kNoLease if it has ended.
+  /// Renews the lease for its full time to live. Returns kNoLease if it has ended.
   Reply KeepAlive(std::uint64_t lease);
-  /// Ends the lease now. kNoLease if it has ended before.
+  /// Revokes the lease, and deletes its keys. Returns kNoLease if it has already ended.
   Reply EndLease(std::uint64_t lease);
   struct LeaseState {
     std::uint64_t id = 0;
-    std::chrono::seconds life{};       ///< As granted.
-    std::chrono::microseconds left{};  ///< Until it ends, if nobody keeps it alive.
+    std::chrono::seconds life{};       ///< The time to live that was granted.
+    std::chrono::microseconds left{};  ///< Time until expiry, unless the lease is renewed.
   };
   /// Sets `leases` to the leases that this client may see, the first 50,000 by id.
   Reply Leases(std::vector<LeaseState>* leases);
 
-  /// Sets `changes` to those that come next, in order, and moves the watch on. Waits for the first one,
-  /// but no longer than 0.6 s: no changes is a normal reply. After an error, call again: nothing is
-  /// missed. Only kCompacted lasts: then the reply's revision is the first one whose changes can be read.
-  /// Other operations of this client wait meanwhile: use a separate client to watch.
-  /// `previous`, if not null, gets an element for each change: what the key had before that revision, or
-  /// nothing if the change creates the key.
-  /// Reading them may wait some seconds for the index of versions.
+  /// Sets `changes` to the next changes, in order, and advances `watch`. Waits up to 0.6 s for the
+  /// first change, so an empty result is normal. This blocks the client's other operations; use a
+  /// separate client to watch. After an error, call again: no change is missed. Only kCompacted is
+  /// permanent; the reply's revision is then the first whose changes can be read.
+  ///
+  /// If `previous` is not null, it gets each change's previous entry, or nullopt if the change
+  /// created the key. Reading these may wait several seconds for a node's version index.
   Reply Next(Watch* watch, std::vector<Entry>* changes,
              std::vector<std::optional<Entry>>* previous = nullptr);
 
-  /// The first key after all keys that begin with the prefix; empty: there is none.
+  /// Returns the first key after all keys that begin with `prefix`, or "" if there is none.
   static std::string EndOfPrefix(const std::string& prefix);
   /// Runs many operations at once. The replies are in the order of the operations.
   std::vector<Reply> Run(const std::vector<Operation>& operations);
 
-  /// Like Run, but does not wait. At most 65,536 operations or 64 MiB of them may be queued; beyond
-  /// that the reply is kUnavailable at once.
+  /// Queues one operation and returns immediately. Fails with kUnavailable if the queue already has
+  /// 65,536 operations or would exceed 64 MiB.
   std::future<Reply> RunAsync(Operation operation);
-  /// `done` is called once: on the client's thread, or on the caller's if nothing could be sent. It
-  /// must neither wait for this client nor throw.
+  /// Calls `done` exactly once: on the client's thread, or on the caller's if the operation was not
+  /// sent. `done` must neither wait for this client nor throw.
   void RunAsync(Operation operation, std::function<void(Reply)> done);
 
-  /// Which blocks a cluster keeps (docs/operate/disk.md).
+  /// The retention policy: which blocks a cluster keeps (docs/operate/disk.md).
   struct Policy {
     enum class Kind : std::uint8_t {
       kAll,        ///< All blocks. This is the default.
@@ -406,96 +409,96 @@ class Client {
     };
     Kind kind = Kind::kAll;
     std::chrono::seconds period{};  ///< kPeriod only: at least 1 s.
-    /// The hashes of pruned blocks are deleted too, so their receipts can't be refreshed.
+    /// Also deletes the hashes of pruned blocks, so their receipts can't be refreshed.
     bool drop_hashes = false;
   };
-  /// Sets the policy. kDenied unless this client is an admin.
+  /// Sets the retention policy. Returns kDenied unless this client is an admin.
   Reply Retain(const Policy& policy);
-  /// Sets `policy` to the cluster's, as the node that has applied most knows it.
+  /// Reads the retention policy from the most up-to-date node.
   Reply ReadPolicy(Policy* policy);
-  /// Deletes all blocks that are decided so far, under any policy, and with them all old revisions. The
-  /// present keys stay. For admins. It returns when the cluster has agreed on a checkpoint, whose slot is
-  /// in the reply; the nodes free the space afterwards. kUnknown: that took longer than `patience`,
-  /// and may still happen. Other operations of this client wait meanwhile.
+  /// Deletes all blocks decided so far, whatever the policy, and with them all old revisions. The
+  /// current keys stay. Returns when the cluster has agreed on a checkpoint, whose slot is in the
+  /// reply; the nodes free the space afterwards. Returns kUnknown if the timeout `patience`
+  /// expires; the prune may still happen. Admins only. Blocks this client's other operations.
   Reply Prune(std::chrono::microseconds patience = std::chrono::hours(1));
 
-  /// How a node is reached: its [[node]] table of the cluster file (docs/operate/members.md).
+  /// A node's address, as in its [[node]] table in the cluster file (docs/operate/members.md).
   struct NodeAddress {
     std::string host = {};
     std::uint16_t client_port = 0;
     std::uint16_t peer_port = 0;
-    std::uint16_t http_port = 0;  ///< 0: none, like the next.
-    std::uint16_t etcd_port = 0;
-    std::string key = {};  ///< The public half of its key, in base64; empty: none.
+    std::uint16_t http_port = 0;  ///< 0 if none.
+    std::uint16_t etcd_port = 0;  ///< 0 if none.
+    std::string key = {};         ///< The node's public key in base64; empty if none.
   };
   struct MemberStatus {
     unsigned node = 0;
-    std::string role =
-        {};  ///< "voter", "learner", or "joining": it gets a vote once it has caught up.
+    /// "voter", "learner", or "joining" (votes once it has caught up).
+    std::string role = {};
     NodeAddress address = {};
-    bool connected = false;    ///< The leader hears it.
-    std::uint64_t behind = 0;  ///< Decided blocks that it lacks, if it is connected.
+    bool connected = false;    ///< The leader is connected to the node.
+    std::uint64_t behind = 0;  ///< Decided blocks that the node lacks, if it is connected.
   };
   struct Membership {
     std::vector<MemberStatus> members = {};  ///< Ascending by id.
     unsigned bears = 0;                      ///< How many of the connected voters may fail.
-    bool change_open = false;  ///< A voter has come or gone, and the next one must wait.
+    bool change_open = false;  ///< A change of voters is in progress; the next must wait.
     std::string waits = {};    ///< What that change, or a joining node, waits for.
   };
-  /// Sets `membership` if the reply is ok. kUnavailable without a majority.
+  /// Sets `membership` on success. Returns kUnavailable if there is no majority.
   Reply ListMembers(Membership* membership);
 
-  // The next four are for admins. The message of a refusal names the next step.
-  // kUnknown: the change has taken longer than the timeout or `patience`, and may still happen; it is safe
-  // to call again. Other operations of this client wait meanwhile.
+  // The next four methods require an admin, and block this client's other operations. If one is
+  // refused, the message says what to do. kUnknown means that the timeout (`patience`, or else the
+  // client's) expired and the change may still happen; it is safe to call again.
 
-  /// Returns when the cluster has the node. Start it with a file that has the cluster key. Unless it is a
-  /// `learner`, the leader gives it a vote once it has caught up; PromoteMember waits for that.
+  /// Adds a node; start it with a cluster file that has the cluster key. Unless it is a `learner`,
+  /// it becomes a voter once it has caught up. PromoteMember waits for that.
   Reply AddMember(unsigned node, const NodeAddress& address, bool learner = false);
-  /// Returns when the node votes.
+  /// Makes the node a voter, and returns when it votes.
   Reply PromoteMember(unsigned node, std::chrono::microseconds patience = std::chrono::hours(1));
-  /// Returns when the cluster has the node's new address and key.
+  /// Changes the node's address and key.
   Reply UpdateMember(unsigned node, const NodeAddress& address);
-  /// Returns when the node may be switched off.
+  /// Removes the node, and returns when it may be switched off.
   Reply RemoveMember(unsigned node, std::chrono::microseconds patience = std::chrono::minutes(1));
 
-  /// The status of all members, ascending by id; takes about a second at most.
+  /// Returns the status of all members, by id. Waits about a second for unreachable nodes.
   std::vector<NodeStatus> Status();
-  /// Visits the blocks first..last of one node's chain (0: any node that answers) in order, and
-  /// verifies each. It ends early, with kOk, where the node's chain ends. `visit` is called on the
-  /// client's thread; it must neither wait for this client nor throw. Other operations of this
-  /// client wait meanwhile: use a separate client to read a long chain.
+  /// Verifies and visits the blocks first..last of a node's chain, in order. Node 0 means any node
+  /// that replies. Stops early, with kOk, at the end of the chain. `visit` runs on the client's
+  /// thread, and must neither wait for this client nor throw. This blocks the client's other
+  /// operations; use a separate client to read a long chain.
   Reply Chain(unsigned node, std::uint64_t first, std::uint64_t last,
               const std::function<void(const Block&)>& visit);
 
-  class Impl;  ///< Not for users.
+  class Impl;  ///< Internal.
   explicit Client(std::unique_ptr<Impl> impl);
 
  private:
   std::unique_ptr<Impl> impl_;
 };
 
-/// A lease that keeps itself alive: a thread with connections of its own renews it at a third of its
-/// life, at any node. It does not need the client that made it. It may be used by many threads.
+/// A lease that renews itself after each third of its time to live, through any node. It has its
+/// own thread and connections, so it may outlive the Client that created it. It is thread-safe.
 class Lease {
  public:
-  /// Ends the lease, and deletes its keys. If no node answers within a third of its life, the cluster
-  /// does so when its time is over.
+  /// Revokes the lease, which deletes its keys. Waits at most a third of the time to live; if no
+  /// node replies, the lease expires by itself.
   ~Lease();
   Lease(const Lease&) = delete;
   Lease& operator=(const Lease&) = delete;
 
   [[nodiscard]] std::uint64_t id() const;
-  /// False from the moment at which only a third of its life is left, because no node could be reached
-  /// or this program slept: end within that time what must not go on without the lease. A lost lease
-  /// stays lost.
+  /// Returns false once only a third of the time to live is left, because no node was reachable or
+  /// this process was suspended. Stop the work that needs the lease within that remaining time. A
+  /// lost lease stays lost.
   [[nodiscard]] bool held() const;
-  /// Locks: the fencing token. It grows from holder to holder. Send it along with all that the lock
-  /// protects, and refuse a lower one there than the last: a holder may be too slow to see that it has
-  /// lost the lock.
+  /// Returns a lock's fencing token, which grows from holder to holder. Send it with every request
+  /// to the protected resource, and have the resource reject a token lower than the last one it
+  /// saw: a holder may be too slow to notice that it has lost the lock.
   [[nodiscard]] std::uint64_t token() const;
 
-  class Impl;  ///< Not for users.
+  class Impl;  ///< Internal.
   explicit Lease(std::unique_ptr<Impl> impl);
 
  private:

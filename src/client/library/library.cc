@@ -41,7 +41,7 @@ cairn::Status CheckLife(std::chrono::seconds life) {
              : cairn::Status::Ok();
 }
 
-/// Makes a lease with connections of its own, and sets `lease` if `take` succeeds.
+/// Creates a lease with its own connections, and sets `lease` if `acquire` succeeds.
 Client::Reply Hold(const Client::Impl& impl, const Client::LeaseOptions& options,
                    std::unique_ptr<Lease>* lease, const std::function<Status(Lease::Impl&)>& take) {
   if (const Status wrong = CheckLife(options.life); !wrong.ok()) {
@@ -55,7 +55,7 @@ Client::Reply Hold(const Client::Impl& impl, const Client::LeaseOptions& options
   return ReplyOf(status);
 }
 
-/// Without a `patience`, the client's timeout counts.
+/// Without `timeout`, waits for the client's timeout.
 Client::Reply OrderChange(Client::Impl& impl, client::MemberOrder order,
                           const Client::NodeAddress& address,
                           std::optional<std::chrono::microseconds> patience) {
@@ -199,7 +199,7 @@ void Client::RunAsync(Operation operation, std::function<void(Reply)> done) {
 }
 
 Client::Reply Client::Retain(const Policy& policy) {
-  // A negative period becomes one that is too long, and is refused.
+  // A negative period wraps around to a huge one, which is rejected.
   const RetentionPolicy inner{static_cast<RetentionPolicy::Kind>(policy.kind),
                               static_cast<std::uint64_t>(policy.period.count()),
                               policy.drop_hashes};

@@ -1,5 +1,5 @@
 #pragma once
-// The classes that cairn/client.h hides from its users.
+// The private implementation classes of cairn::Client and cairn::Lease (cairn/client.h).
 
 #include <atomic>
 

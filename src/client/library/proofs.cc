@@ -20,7 +20,7 @@
 namespace cairn {
 namespace {
 
-/// Parses the file into `proof`, and checks it.
+/// Parses `file` into `proof`, and verifies it.
 Result<chain::Proven> CheckProofFile(const std::string& file, const std::string& cluster_key,
                                      const std::vector<std::string>& recoveries,
                                      chain::Proof* proof) {
@@ -45,7 +45,7 @@ Result<chain::Proven> CheckProofFile(const std::string& file, const std::string&
   return chain::CheckProof(*proof, trusted);
 }
 
-/// Checks that the files are one whole proof. The result points into `proven`.
+/// Verifies that the files form exactly one complete proof. The result points into `proven`.
 Result<chain::ProofGroup> CheckParts(const std::vector<std::string>& parts,
                                      const std::string& cluster_key,
                                      const std::vector<std::string>& recoveries,

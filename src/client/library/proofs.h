@@ -1,5 +1,5 @@
 #pragma once
-// Proof files, translated into the library's types.
+// Implements the proof methods of cairn::Client, and converts their results to its public types.
 
 #include <string>
 #include <vector>
@@ -10,11 +10,11 @@
 
 namespace cairn {
 
-/// Gets the proof of each part of the range. After an error, `parts` is empty.
+/// Fetches a proof file for each part of the range. Leaves `parts` empty on error.
 [[nodiscard]] Client::Reply ProveEntries(client::Client* client, const api::EntriesQuery& query,
                                          std::vector<std::string>* parts);
 
-/// These implement Client::CheckReceipt, CheckOutcome, CheckEntries and CheckChanges.
+/// These implement Client::CheckReceipt, CheckOutcome, CheckEntries, CheckChanges and CheckDemands.
 [[nodiscard]] Client::Reply ReadReceipt(const std::string& receipt, const std::string& cluster_key,
                                         const std::vector<std::string>& recoveries,
                                         Client::Proven* proven);
@@ -28,7 +28,6 @@ namespace cairn {
                                         const std::string& cluster_key,
                                         const std::vector<std::string>& recoveries,
                                         Client::ProvenChanges* changes);
-/// Implements Client::CheckDemands.
 [[nodiscard]] Client::Reply VerifyDemands(const std::vector<std::string>& parts,
                                           const std::string& cluster_key,
                                           const std::vector<std::string>& recoveries,

@@ -1,5 +1,5 @@
 #pragma once
-// Translates between the types of cairn/client.h, which never change, and those of the project.
+// Converts between the stable public types of cairn/client.h and the internal types.
 
 #include "api/transaction.h"
 #include "client/cairn/client.h"
@@ -9,14 +9,14 @@ namespace cairn {
 
 [[nodiscard]] Client::Reply ReplyOf(client::OperationResult result);
 [[nodiscard]] Client::Reply ReplyOf(const Status& status);
-/// The reply to what was not sent before the client was closed.
+/// Returns the reply for an operation that was not sent because the client was closed.
 [[nodiscard]] Client::Reply Closed();
 [[nodiscard]] client::Operation OperationOf(Client::Operation operation);
 [[nodiscard]] Client::Entry EntryOf(const api::Entry& entry);
 [[nodiscard]] api::Transaction TransactionOf(const Client::Transaction& transaction);
 [[nodiscard]] Client::NodeStatus StatusOf(const client::NodeReport& report);
 [[nodiscard]] Client::Membership MembershipOf(const client::Roll& roll);
-/// Usage if the key is none, or the host is too long.
+/// Returns kUsage if the key is malformed or the host name is too long.
 [[nodiscard]] Result<MemberAddress> MemberAddressOf(const Client::NodeAddress& address);
 [[nodiscard]] Client::Block::Request RequestOf(const Request& request);
 [[nodiscard]] Client::Block BlockOf(const Block& block, Slot decided);

@@ -1,6 +1,6 @@
 #pragma once
-// The thread of a cairn::Client. It owns the client and executes the queued jobs, as
-// many at once as fit into a batch.
+// The background thread of a cairn::Client. It owns the blocking client::Client and runs queued
+// jobs on it, batching consecutive operations. All methods are thread-safe.
 
 #include <condition_variable>
 #include <deque>
@@ -17,18 +17,18 @@ class Worker {
  public:
   Worker(config::Cluster cluster, Options options, Environment environment,
          bool spread_ranges = false);
-  /// As ~cairn::Client.
+  /// Waits for the running jobs, and cancels the queued jobs.
   ~Worker();
   Worker(const Worker&) = delete;
   Worker& operator=(const Worker&) = delete;
 
-  /// `done` is called once.
+  /// Queues the operation. Calls `done` exactly once, with kUnavailable if the queue is full.
   void Add(Operation operation, std::function<void(cairn::Client::Reply)> done);
-  /// Runs the task on the client's thread and waits until it ends. False if the client is closed.
+  /// Runs `task` on the worker's thread and waits for it. Returns false if the worker is closed.
   bool Do(const std::function<void(Client&)>& task);
-  /// The same for a range, which any node can serve.
+  /// Like RunTask, but rotates the preferred node if `spread_ranges` is set.
   bool Read(const std::function<void(Client&)>& task);
-  /// Another client of the same cluster, with connections of its own.
+  /// Returns a new client of the same cluster, with its own connections.
   [[nodiscard]] std::unique_ptr<Client> Another() const {
     return std::make_unique<Client>(client_.cluster(), options_, environment_);
   }
@@ -37,25 +37,25 @@ class Worker {
   struct Job {
     Operation operation;
     std::function<void(cairn::Client::Reply)> done;
-    std::function<void()> task;  // instead of an operation
-    std::function<void()> skip;  // called if the task is not run
+    std::function<void()> task;  // If set, runs instead of `operation`.
+    std::function<void()> skip;  // Called if `task` will never run.
   };
   void Work();
-  /// The next jobs to run: one task, or several operations.
+  /// Waits for the next jobs: one task, or several operations. Returns none after closing.
   std::deque<Job> Take();
   void RunAll(std::deque<Job> jobs);
 
   const Options options_;
   const bool spread_ranges_;
-  std::size_t reads_ = 0;          // the thread's own
-  const Environment environment_;  // as it was before the client used it
+  std::size_t reads_ = 0;          // Used only on the worker's thread.
+  const Environment environment_;  // A copy that client_ has not used.
   Client client_;
   std::mutex mutex_;
   std::condition_variable news_;
   std::deque<Job> jobs_;
-  std::size_t bytes_ = 0;  // of the operations in jobs_
+  std::size_t bytes_ = 0;  // Total size of the operations in jobs_.
   bool closed_ = false;
-  std::thread thread_;  // Last: it uses the rest.
+  std::thread thread_;  // Must be last, because it uses the other members.
 };
 
 }  // namespace cairn::client

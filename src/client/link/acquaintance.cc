@@ -77,12 +77,12 @@ void Acquaintance::Keep(const Hash& formed) const {
   }
   const std::string text = formed.Hex() + "\nblock 1 of the cluster that " + cluster_.path +
                            " leads to; remove this file if that cluster was recreated\n";
-  // An empty file after a power loss would turn the check off for good.
+  // Sync, because a file left empty by a power loss would disable the check permanently.
   const bool whole = system::WriteAt(file, text, 0) == 0 && ::fsync(file) == 0;
   ::close(file);
   if (whole) {
     system::GiveToFolderOwner(draft);
-    // If two clients write at the same time, the first file stays.
+    // Link instead of renaming, so that the first of two concurrent clients wins.
     fs::create_hard_link(draft, path_, ignored);
     if (ignored && !fs::exists(path_, ignored)) {
       fs::rename(draft, path_, ignored);  // The file system has no hard links.

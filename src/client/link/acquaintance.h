@@ -1,16 +1,15 @@
 #pragma once
-// Remembers which cluster a cluster file has led to. Clusters made from the same file (such as the
-// template) have the same genesis block but different blocks 1, because block 1 names random
-// incarnations. So a client keeps the hash of block 1 for each cluster file and refuses any other:
-// a wrong address in the file must not lead it to the data of another cluster.
+// Pins a cluster file to the first cluster that it reaches (trust on first use), so that a wrong
+// address can't lead a client to another cluster's data. Clusters created from the same file share
+// their genesis block, but differ in block 1, which contains random incarnations. So the client
+// stores the hash of block 1 and rejects any other.
 //
-// The hash is kept in $XDG_STATE_HOME/cairn/clusters (else ~/.local/state/cairn/clusters), in one
-// small file for each cluster file, and is trusted from its first use on. If it can't be kept, the
-// client works without it. Each file is created in one step and never changed, so concurrent
-// clients can't disturb each other.
+// Pins are small files in $XDG_STATE_HOME/cairn/clusters (else ~/.local/state/cairn/clusters). They
+// are created atomically and never changed, so concurrent clients can't interfere. If a pin can't
+// be stored, the client works without it.
 //
-// There is one such file for each list of node ids that the cluster file has had. After a change of the list
-// a client accepts the cluster that it knew before, or one that has formed with exactly the new list.
+// A cluster file has one pin for each list of node ids that it has had. After that list changes, a
+// client accepts the cluster that it knew before, or one that formed with exactly the new list.
 
 #include <optional>
 #include <string>
@@ -26,19 +25,19 @@ using system::StateDirectory;
 
 class Acquaintance {
  public:
-  /// `cluster`: the content of the cluster file. `directory`: where the hash is kept, such as
-  /// StateDirectory("clusters"); empty: nowhere.
+  /// `directory` is normally StateDirectory("clusters"). If it is empty, nothing is stored.
   Acquaintance(const config::Cluster& cluster, const std::string& directory);
 
-  /// The hash that was kept; nothing if there is none or it can't be read.
+  /// Returns the pinned hash, or nullopt if there is none or it can't be read.
   [[nodiscard]] std::optional<Hash> Recall() const;
-  /// The hash that was kept last while the cluster file named other nodes; nothing if there is none.
+  /// Returns the newest pin from a time when the cluster file listed other nodes, if any.
   [[nodiscard]] std::optional<EarlierCluster> RecallEarlier() const;
-  /// Keeps the hash. Has no effect if one is kept already.
+  /// Pins the hash of block 1. Has no effect if a pin exists.
   void Keep(const Hash& formed) const;
-  /// Removes the hashes of all lists of nodes, because the file is about to form a new cluster.
+  /// Removes the pins for all lists of nodes. Call it before the file is used to form a new
+  /// cluster.
   void Forget() const;
-  /// The file that holds the hash, which a person may remove; empty if it is kept nowhere.
+  /// Returns the path of the pin, which the user may delete, or an empty string if none is stored.
   [[nodiscard]] const std::string& path() const { return path_; }
 
  private:
@@ -46,11 +45,11 @@ class Acquaintance {
 
   std::string directory_;
   config::Cluster cluster_;
-  Hash genesis_;  // of a cluster that forms with the file
+  Hash genesis_;  // Genesis hash of a cluster that forms from this file.
   std::string path_;
 };
 
-/// The real environment, for clients that remember the cluster's block 1 across processes.
+/// Returns the real environment, set up to store the pin and verified heads across processes.
 [[nodiscard]] Environment RememberingEnvironment(const config::Cluster& cluster);
 
 }  // namespace cairn::client

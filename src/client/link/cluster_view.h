@@ -1,5 +1,5 @@
 #pragma once
-// What a client has learned of the cluster, across its operations.
+// What a client has learned about its cluster from replies. It is shared by all its operations.
 
 #include <algorithm>
 #include <optional>
@@ -10,15 +10,16 @@
 
 namespace cairn::client {
 
-/// What a cluster file has led to while it named other nodes (acquaintance.h).
+/// The cluster that a cluster file was pinned to when it listed other nodes (cluster_pin.h).
 struct EarlierCluster {
   Hash formed = {};
   std::string kept_at = {};
-  /// Of a cluster that has formed with the file's present nodes, which the file may mean instead.
+  /// Genesis hash of a cluster formed from the file's current nodes, which is also acceptable.
   Hash new_genesis = {};
 };
 
-/// A table of the chain. A restore may take its slot back, so it is of an era.
+/// A member table and its era. A restore can lower the table's slot, so slots of different eras
+/// can't be compared.
 struct KnownMembers {
   Members table = {};
   Hash era = {};
@@ -28,15 +29,15 @@ struct ClusterView {
   Slot decided = 0;
   NodeId leader = 0;
   NodeId good = 0;  ///< The node that last settled an operation; initially any node.
-  /// Hash of the cluster's block 1: clusters made from the same file differ in it.
+  /// Hash of block 1, which distinguishes clusters that were created from the same file.
   std::optional<Hash> formed;
-  std::string kept_at;  ///< The file that keeps `formed` across processes; empty: none.
-  std::optional<EarlierCluster> earlier = {};  ///< It matters until `formed` is known.
-  const config::Cluster* file = nullptr;       ///< Not owned. FollowMembers needs it.
+  std::string kept_at;  ///< The file that stores `formed` across processes; may be empty.
+  std::optional<EarlierCluster> earlier = {};  ///< Used only until `formed` is known.
+  const config::Cluster* file = nullptr;       ///< Not owned. UpdateLinks requires it.
   std::optional<KnownMembers> members = {};    ///< The newest table that a node has reported.
-  bool has_new_members = false;                ///< The links do not follow that table yet.
+  bool has_new_members = false;                ///< UpdateLinks has not applied `members` yet.
 
-  /// True if the report has a newer table.
+  /// Adopts the report's member table if it is newer, and returns true if so.
   bool LearnMembers(const api::StatusReport& report) {
     const Members& table = report.members.table;
     const bool news =
@@ -49,22 +50,21 @@ struct ClusterView {
     }
     return news;
   }
-  /// From the header of a reply. True if the client did not know block 1 until now.
+  /// Records the hash of block 1 from a reply's header. Returns true if it was unknown before.
   bool Learn(const std::optional<Hash>& block_1) {
     const bool news = !formed && block_1;
     formed = news ? block_1 : formed;
     return news;
   }
   void Learn(const api::Welcome& welcome) { Learn(welcome.decided, welcome.leader); }
-  /// From an answer that settles a request.
+  /// Updates the view from an answer that settles a request.
   void Learn(NodeId from, const api::Answer& answer) {
     good = from;
     Learn(answer.code == Code::kOk ? answer.slot : 0, answer.leader);
   }
-  /// From an answer that does not settle a request. A leader refuses a request whose session began
-  /// at a slot that its chain has not reached, and names a slot that its chain has (R10). The
-  /// client learned the higher slot from a false report, or a recovery of the cluster lost it.
-  /// True if the client has given up a slot.
+  /// Lowers `decided` to the slot in a refusal, and returns true if it did. A leader refuses a
+  /// request whose session began at a slot beyond its chain, and names a slot that it has (R10).
+  /// The higher slot came from a false report, or was lost in a recovery.
   [[nodiscard]] bool Unlearn(const api::Answer& answer) {
     const bool falls =
         answer.code == Code::kUnavailable && answer.slot > 0 && answer.slot < decided;

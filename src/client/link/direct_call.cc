@@ -35,7 +35,7 @@ Result<api::ReplyBody> CallDirectly(Link& link, const api::CallBody& body, bool 
     }
     const bool has_waited = environment.now() >= link.RetryAt(began, connect_timeout);
     if (!reply && !link.Connected() && (has_waited || (!repeat && !sent.empty()))) {
-      // A node that waits for its disk completes no handshake, but it does listen.
+      // A node that is blocked on its disk completes no handshake, but still listens.
       if (!has_waited || !link.IsListening()) {
         break;
       }
@@ -43,7 +43,7 @@ Result<api::ReplyBody> CallDirectly(Link& link, const api::CallBody& body, bool 
     }
   }
   if (!repeat && !link.Connected()) {
-    link.Close();  // A queued call must not reach the node's next life.
+    link.Close();  // A queued call must not reach the node after a restart.
   }
   return link.NoAnswer();
 }

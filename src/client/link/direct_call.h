@@ -1,12 +1,13 @@
 #pragma once
-// A call to one given node. Calls that may go to any node use an Exchange (exchange.h) instead.
+// Sends a call to one specific node. Calls that any node can serve use Exchange (exchange.h).
 
 #include "client/link/link.h"
 #include "client/options.h"
 
 namespace cairn::client {
 
-/// Sends the call and waits for its reply until the timeout expires. Sends it at most once unless `repeat` is set.
+/// Sends the call and waits up to `options.timeout` for its reply. Resends it only if `repeat` is
+/// set. Returns kUnavailable if the node does not reply.
 Result<api::ReplyBody> CallDirectly(Link& link, const api::CallBody& body, bool repeat,
                                     const Options& options, const Environment& environment);
 

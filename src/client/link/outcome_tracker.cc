@@ -31,7 +31,7 @@ Status CheckNode(const config::NodeAddress& asked, NodeId answers) {
                              " and " + id + " in the cluster file with those of the nodes");
 }
 
-/// The message names no node, so that the equal refusals of several nodes are printed once.
+/// The message names no node, so that identical refusals from several nodes are printed once.
 Status OfAnotherCluster(const Hash& formed, const Hash& known, const std::string& kept_at) {
   return Status::Integrity("the reply belongs to another cluster than before (block 1 is " +
                            formed.Hex().substr(0, kShortHash) + ", not " +

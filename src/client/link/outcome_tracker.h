@@ -1,6 +1,6 @@
 #pragma once
-// What a client makes of the answers to a request: its outcome (api/transmissions.h), in words, and whether
-// the intended node sent them.
+// Interprets replies and timeouts: checks that a reply comes from the intended node and cluster,
+// and turns refusals and timeouts (api/transmissions.h) into errors for the user.
 
 #include <string>
 
@@ -12,20 +12,20 @@
 
 namespace cairn::client {
 
-/// The outcome of a request when its time is over: `verb` names it, `why` says what was tried.
+/// Returns the result of a request that timed out: kUnknownOutcome if it may still be applied, or
+/// else kUnavailable. For the message, `name` names the request and `why` describes the attempts.
 [[nodiscard]] OperationResult TimedOut(const api::Transmissions& sent, bool write,
                                        const std::string& verb, const std::string& why);
 
-/// Not ok if the reply does not come from the node that was asked. Usage if another node answers
-/// there, or the reply can't be accepted. Integrity if the reply belongs to another cluster than
-/// the known one.
+/// Returns kUsage if the reply comes from another node than `asked`, kIntegrity if it comes from
+/// another cluster than the known one, and the reply's own error if the call was not accepted.
 [[nodiscard]] Status CheckSender(const config::NodeAddress& asked, const ClusterView& view,
                                  const api::ClientReply& reply);
-/// Usage if another node than the one that was asked sends the Welcome.
+/// Returns kUsage if the Welcome comes from another node than `asked`.
 [[nodiscard]] Status CheckWelcome(const config::NodeAddress& asked, const api::Welcome& welcome);
-/// Why the node refused a call. Requires: success would have had another type of reply.
+/// Returns the error in the answer to a call whose success has a different type of reply.
 [[nodiscard]] Status RefusalOf(const api::Answer& answer);
-/// The refusal is permanent: a later retry won't succeed.
+/// Returns true if `refusal` is an error that a later retry won't fix.
 [[nodiscard]] bool IsLasting(const Status& refusal);
 
 }  // namespace cairn::client

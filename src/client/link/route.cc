@@ -11,7 +11,7 @@
 namespace cairn::client {
 namespace {
 
-/// A table must not lead a client to a link that its cluster file would not allow.
+/// The member table must not make a client open a connection that its cluster file would forbid.
 bool MayDial(const config::Cluster& file, const config::NodeAddress& node) {
   return file.has_keys() ? node.key.has_value() : file.insecure || config::IsLoopback(node.host);
 }

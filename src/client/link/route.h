@@ -1,8 +1,8 @@
 #pragma once
-// Chooses the next node to ask. The first is the preferred node, else the last known leader, else
-// the node that answered last. Next comes the leader that the last answer named, then the others in
-// turn. Nodes that were silent lately or refused this client come last, and so do those that the table of
-// members lacks. Also explains why no node is left to ask, or why none answered.
+// Chooses which node a client tries next. It starts with the preferred node, else the last known
+// leader, else the node that last settled a request. Then it follows the leader hint of each reply,
+// or else goes round-robin. Non-members, and nodes that recently timed out or refused this client,
+// come last.
 
 #include <functional>
 #include <map>
@@ -18,20 +18,22 @@ namespace cairn::client {
 
 using Links = std::map<NodeId, Link>;
 
-/// Discards the calls that wait for a connection. Call it before a session's base falls: an abandoned write
-/// with the old base could arrive after the session's eviction, and would overtake later writes.
+/// Discards calls that are queued on disconnected links. Call it before lowering a session's base:
+/// an abandoned write with the old base could arrive after the session's eviction, and overtake
+/// later writes.
 void DropWaitingCalls(Links* links);
 
-/// Makes the links follow the view's table of members, if that is new. No link is ever erased, so references
-/// to them stay valid. Requires: the view has a file.
+/// Applies the view's member table to the links, if the table is new. Never erases a link, so
+/// references stay valid. Requires: `view->cluster_file` is set.
 void FollowMembers(const Environment* environment, ClusterView* view, Links* links);
 
-/// Whether the node runs at another address than the table has for it. Its successor may run there.
+/// Returns true if the reporting node listens at another address than the member table has. Its
+/// replacement may be running at the table's address.
 [[nodiscard]] bool RunsElsewhere(const api::StatusReport& report, const Member& member);
 
-/// The preferred node for an operation's next call, after a call that preferred `first` has ended with
-/// `last`. A retry starts at the next node, so that slow nodes can't hide the only one that serves. The
-/// calls after a retry start at the node that answered it.
+/// Returns the node to prefer for an operation's next call, given that the previous call preferred
+/// `first` and ended with `last`. A retry starts at the next node, so that slow nodes can't hide
+/// the only working one. Calls after a retry start at the node that answered it.
 [[nodiscard]] NodeId NextStart(const Options& options, const Links& links, NodeId first,
                                const OperationResult& last);
 
@@ -41,31 +43,30 @@ class Route {
   Route(const Options& options, const Links* links, const ClusterView* view);
 
   [[nodiscard]] NodeId First() const;
-  /// The node to ask after `last`, whose answer named `hint` as leader (0: none).
+  /// Returns the node to try after `last`, whose reply named `hint` as the leader (0 if none).
   [[nodiscard]] NodeId Next(NodeId last, NodeId hint);
-  /// Notes that this node is asked now.
   void Asked(NodeId node) {
     round_.insert(node);
     asked_.insert(node);
   }
-  /// All nodes that were asked, in any round.
+  /// Returns all nodes that were tried, in any round.
   [[nodiscard]] const std::set<NodeId>& asked() const { return asked_; }
-  /// Why no node will execute the request: all were asked, and each refuses this client
-  /// permanently. Null if some node may still execute it.
+  /// Returns a refusal if all nodes were tried and each refuses this client permanently, or null if
+  /// some node may still execute the request.
   [[nodiscard]] const Status* Hopeless() const;
-  /// The nodes that refuse this client, with their reasons; each part ends with "; ".
+  /// Lists the nodes that refuse this client, grouped by reason. Each group ends with "; ".
   [[nodiscard]] std::string Refusals() const;
-  /// The node was not yet asked in this round, and was not silent lately.
+  /// Returns true if the node was not yet tried in this round, and has not timed out recently.
   [[nodiscard]] bool Usable(NodeId node) const;
 
  private:
   [[nodiscard]] NodeId InTurn(NodeId last, const std::function<bool(const Link&)>& usable) const;
 
   NodeId preferred_;
-  NodeId only_;  // 0: any may be asked
+  NodeId only_;  // The only node to try; 0 allows all.
   const Links* links_;
   const ClusterView* view_;
-  std::set<NodeId> round_;  // asked since every node was last asked
+  std::set<NodeId> round_;  // Nodes tried in the current round.
   std::set<NodeId> asked_;
 };
 

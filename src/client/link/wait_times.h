@@ -1,5 +1,5 @@
 #pragma once
-// How long a client waits where no option (options.h) applies, with the reason for each.
+// The client's intervals and backoffs that have no option in options.h.
 
 #include <algorithm>
 
@@ -8,26 +8,24 @@
 
 namespace cairn::client {
 
-/// How often a wait checks whether the connection is up.
 inline constexpr Micros kSlice = 10'000;
-/// A node without a leader waits for one before it refuses (paxos::Timing: silence and park).
+/// A node without a leader may wait this long for one before it refuses a request (paxos::Timing).
 inline constexpr Micros kRefusalTime = 1'000'000;
 
-/// The pause before the next node is asked; `last` is the previous pause (0: none). It is short at
-/// first, because a change of leaders takes little time. Then it grows, to spare nodes that can't
-/// serve.
+/// Returns the pause before the next attempt, given the previous pause (initially 0). It starts
+/// short because a leader change is quick, and grows to spare nodes that can't serve.
 [[nodiscard]] inline Micros NextPause(Micros last) {
   return std::clamp<Micros>(2 * last, 2'000, 200'000);
 }
 
-/// The pause before the next look at something that has been awaited for so long. It adds at most a quarter
-/// to a short wait.
+/// Returns the pause before the next poll, after waiting for `waited`. It lengthens a short wait by
+/// about a quarter at most.
 [[nodiscard]] inline Micros PollPause(Micros waited) {
   return std::clamp<Micros>(waited / 4, 2'000, 100'000);
 }
 
-/// How long a connected node has to answer a Hello. With a short timeout there is still time for a
-/// second and a third node.
+/// Returns how long a connected node has to answer a Hello. Even a short overall timeout leaves
+/// time for a second and a third node.
 [[nodiscard]] inline Micros HelloTime(const Options& options) {
   return std::min(options.hello_timeout, std::max<Micros>(options.timeout / 3, 50'000));
 }

@@ -1,5 +1,5 @@
 #pragma once
-// A lease, or a lock, that a thread of its own keeps alive.
+// Implements cairn::Lease: runs a LeaseKeeper on a background thread, for a lease or a lock.
 
 #include <atomic>
 #include <chrono>
@@ -16,16 +16,16 @@ namespace cairn::client {
 
 class HeldLease {
  public:
-  /// The thread calls `lost`, if it is set, when the lease is lost. Requires: a life that a lease may have.
+  /// The thread calls `on_lost`, if set, when the lease is lost. Requires: `ttl` is a valid TTL.
   HeldLease(std::unique_ptr<Client> client, std::chrono::seconds life, std::function<void()> lost);
-  /// Ends the lease.
+  /// Stops the thread and revokes the lease.
   ~HeldLease();
   HeldLease(const HeldLease&) = delete;
   HeldLease& operator=(const HeldLease&) = delete;
 
   /// Grants the lease, and starts the thread.
   Status Grant();
-  /// Instead of Grant: takes the lock `name`. Unavailable if it is not free within `patience`.
+  /// Like Grant, but also acquires the lock `name`. Returns kUnavailable after `timeout`.
   Status Lock(const std::string& name, Micros patience);
 
   [[nodiscard]] api::LeaseId id() const { return lease_.id(); }

@@ -16,13 +16,13 @@ Status KeptLease::Grant() {
 }
 
 bool KeptLease::Keep() {
-  const Micros lost_at = LostAt();  // An answer after that time does not bring it back.
+  const Micros lost_at = LostAt();  // A reply after this time does not revive the lease.
   return system::MonotonicNow() < lost_at && HasKey() && Renew() &&
          system::MonotonicNow() < lost_at;
 }
 
 bool KeptLease::HasKey() {
-  // Not while a renewal is due, which needs the time.
+  // Check once per renewal, and only early enough not to delay the next renewal.
   if (key_.empty() || system::MonotonicNow() >= renewed_ + life_ / 6 ||
       std::exchange(looked_after_, renewed_) == renewed_) {
     return true;
@@ -45,7 +45,7 @@ bool KeptLease::Renew() {
   if (api::DecodeLeases(kept.value).empty()) {
     return false;
   }
-  renewed_ = now;  // the lease lives from then on at least
+  renewed_ = now;  // The TTL restarted no earlier than this.
   return true;
 }
 

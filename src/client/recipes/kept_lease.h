@@ -1,11 +1,10 @@
 #pragma once
-// A lease that its holder keeps alive, at any node.
-//
-// Its life, from the last renewal on:
-//   1/3      it is renewed from here on; an attempt takes 1/6 at most
-//   2/3      it counts as lost
-//   5/6      what it protected must have ended
-//   1        the cluster may end it
+// Keeps a lease alive on the caller's thread, through any node. The schedule is measured from the
+// last renewal, in fractions of the TTL:
+//   1/3      renewal is due; each attempt takes at most 1/6
+//   2/3      the lease counts as lost
+//   5/6      the work that the lease protects must have stopped
+//   1        the cluster may expire the lease
 
 #include <cstdint>
 #include <string>
@@ -20,36 +19,37 @@ class KeptLease {
  public:
   static constexpr Micros kKeepEvery = kSecond / 20;
 
-  /// The client is not owned; its timeout gets shorter with the first Keep, Renew or End.
+  /// `client` is not owned. Poll, RenewIfDue and Revoke cap its timeout at 1/6 of the TTL.
   KeptLease(std::uint32_t seconds, Client* client);
 
   Status Grant();
-  /// Renews the lease when it is time for that: call it every kKeepEvery. False if the lease is lost.
+  /// Renews the lease when due; call it every kPollInterval. Returns false if the lease is lost.
   bool Keep();
-  /// From now on the lease also counts as lost if this key is gone. Keep looks for it after each renewal.
+  /// Makes the lease also count as lost if `key` disappears. Poll checks this after each renewal.
   void Require(std::string key) { key_ = std::move(key); }
-  /// Like Keep, while the lease protects nothing yet: false only if the cluster says that it has ended.
+  /// Like Poll, for a lease that protects nothing yet: returns false only if the cluster reports
+  /// that the lease has ended.
   bool Renew();
-  /// Whether there is time for an attempt to renew it before it counts as lost.
+  /// Returns true if one more renewal attempt fits in before the lease counts as lost.
   [[nodiscard]] bool IsFresh() const;
-  /// The time (base/system/clock.h) from which on it counts as lost.
+  /// Returns the monotonic time (base/system/clock.h) from which the lease counts as lost.
   [[nodiscard]] Micros LostAt() const { return renewed_ + life_ * 2 / 3; }
-  /// Time between the loss and the moment at which what it protected must have ended.
+  /// Returns how long the protected work may take to stop after the lease is lost.
   [[nodiscard]] Micros Grace() const { return life_ / 6; }
-  /// Ends the lease, and with it its keys. If no node answers, it ends by itself.
+  /// Revokes the lease, which deletes its keys. If no node replies, the lease expires by itself.
   void End();
   [[nodiscard]] api::LeaseId id() const { return lease_.id; }
 
  private:
-  /// False only if the cluster says that the required key is gone.
+  /// Returns false only if the cluster reports that the required key is gone.
   bool HasKey();
 
   Client* client_;
   Micros life_;
   api::LeaseGrant lease_;
   Micros renewed_ = 0;
-  std::string key_;          // empty: none is required
-  Micros looked_after_ = 0;  // the last renewal after which it looked for the key
+  std::string key_;          // Empty if no key is required.
+  Micros looked_after_ = 0;  // The value of renewed_at_ at the last key check.
 };
 
 }  // namespace cairn::client

@@ -11,7 +11,7 @@
 namespace cairn::client {
 namespace {
 
-/// Whether the digits are the id, read as a signed or as an unsigned number.
+/// Returns true if `digits` is the lease id, read as a signed or an unsigned number.
 bool Spells(std::string_view digits, int base, api::LeaseId id) {
   const bool negative = digits.starts_with('-');
   const char* const end = digits.data() + digits.size();
@@ -20,8 +20,8 @@ bool Spells(std::string_view digits, int base, api::LeaseId id) {
   return error == std::errc() && at == end && (negative ? 0 - number : number) == id;
 }
 
-/// Other keys may lie below the name of a queue. A place is named after its lease, but clients of etcd
-/// write that number without leading zeros, with a sign, or in decimal.
+/// Unrelated keys may share a queue's prefix. An entry's key ends in its lease id, which etcd's
+/// clients may write without leading zeros, with a sign, or in decimal.
 bool IsPlace(const api::Entry& entry, const std::string& prefix) {
   if (entry.lease == 0 || !entry.key.starts_with(prefix)) {
     return false;
@@ -35,7 +35,7 @@ bool IsPlace(const api::Entry& entry, const std::string& prefix) {
 Result<Revision> AwaitTurn(const std::string& queue, const std::string& value, KeptLease* lease,
                            Client* client, const std::function<bool()>& goes_on) {
   CAIRN_RETURN_IF_ERROR(lease->Grant());
-  // A watch must be answered within the client's timeout, which the lease shortens to its grace time.
+  // A watch must return within the client's timeout, which the lease lowers to its grace period.
   ops::WatchQuery watch = client->WatchOf({});
   watch.wait_ms =
       static_cast<std::uint32_t>(std::min<Micros>(watch.wait_ms, lease->Grace() / 2000));

@@ -1,8 +1,9 @@
 #pragma once
-// Locks and elections for a blocking client: runs the op of api/ops/queue.h, and keeps its lease alive.
+// Locks and elections for a blocking client. It runs the queue op of api/ops/queue.h, in which each
+// waiter has a key and the oldest key holds the lock, and keeps the waiter's lease alive meanwhile.
 //
-// The revision that created the holder's key is the fencing token. It grows from holder to holder, so a
-// resource can refuse a holder that has lost the lock without noticing (Kleppmann 2016).
+// The revision that created the holder's key is the fencing token. It grows from holder to holder,
+// so a resource can reject a holder that has lost the lock without noticing (Kleppmann 2016).
 
 #include <functional>
 #include <string>
@@ -11,15 +12,16 @@
 
 namespace cairn::client {
 
-/// Grants the lease, enters the queue with `value`, and waits until the key is first. Returns the fencing
-/// token, or 0 if `goes_on`, which is called about every second, has ended the wait. Returns kNoLease if the
-/// lease or the key is lost. The caller must end the lease in every case.
+/// Grants the lease, enters the queue with `value`, and waits to be first. Returns the fencing
+/// token, or 0 if `should_continue`, which is called about every second, returned false. Returns
+/// kNoLease if the lease or the key is lost. The caller must revoke the lease in every case.
 [[nodiscard]] Result<Revision> AwaitTurn(const std::string& queue, const std::string& value,
                                          KeptLease* lease, Client* client,
                                          const std::function<bool()>& goes_on);
 
-/// Calls `see` with the first place of the queue (null: the queue is empty), now and whenever it changes.
-/// It waits for a cluster that is unavailable. `goes_on` is asked about every second; false ends it.
+/// Calls `on_change` with the holder's entry (null if there is none), now and after each change.
+/// Keeps retrying while the cluster is unavailable. Returns when `should_continue`, which is called
+/// about every second, returns false.
 Status Observe(const std::string& queue, Client* client, const std::function<bool()>& goes_on,
                const std::function<void(const api::Entry* first)>& see);
 
