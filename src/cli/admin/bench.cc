@@ -36,7 +36,7 @@ constexpr char kBenchInterrupted[] =
 
 Micros ToMicros(double seconds) { return static_cast<Micros>(seconds * 1e6); }
 
-/// Processor time of all threads of this process.
+/// Returns the CPU time of all threads of this process.
 Micros CpuTime() {
   rusage usage{};
   if (getrusage(RUSAGE_SELF, &usage) != 0) {
@@ -76,16 +76,15 @@ Result<NodeId> FindLeader(const Summary& summary) {
   return summary.leader;
 }
 
-/// One execution of the verb.
 class Bench {
  public:
   Bench(const BenchCommand& command, const GlobalOptions& global, const Streams& streams)
       : command_(command), json_(global.json), streams_(streams), global_(global) {}
 
   Status Prepare();
-  /// Executes all runs. Not ok if a run could not start.
+  /// Executes all runs. Returns an error if --fill fails or a run can't start.
   Status Run();
-  /// Deletes the key space if a run has written to it.
+  /// Deletes the key space if a run has written to it, unless --keep is set.
   Status DeleteKeys();
   [[nodiscard]] Code worst() const { return worst_; }
 
@@ -102,7 +101,7 @@ class Bench {
   Streams streams_;
   GlobalOptions global_;
   config::Cluster file_;
-  config::Cluster cluster_;  // with the members in place of the file's nodes
+  config::Cluster cluster_;  // cluster_file_, with the current members as its nodes
   load::LoadOptions options_;
   bool progress_ = false;
   bool has_written_ = false;

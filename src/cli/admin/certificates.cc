@@ -41,7 +41,7 @@ Micros ExpiryOf(const GivenCertificate& given) {
   return static_cast<Micros>(given.until) * kSecond;
 }
 
-/// "https://db1:2379,https://db2:2379"; empty if no node serves etcd's API.
+/// Returns "https://db1:2379,https://db2:2379", or "" if no node serves etcd's API.
 std::string EtcdServersOf(const config::Cluster& cluster) {
   std::string servers;
   for (const config::NodeAddress& node : cluster.nodes) {
@@ -54,7 +54,7 @@ std::string EtcdServersOf(const config::Cluster& cluster) {
   return servers;
 }
 
-/// The option as one word of a shell.
+/// Returns name=value, quoted for a shell if necessary.
 std::string OptionWord(const std::string& name, const std::string& value) {
   const auto is_plain = [](unsigned char c) {
     return std::isalnum(c) != 0 ||

@@ -1,5 +1,6 @@
 #pragma once
-// `cairn keys certs`: makes an authority and certificates (config/give_certificates.h).
+// `cairn keys certs`: creates a certificate authority and TLS certificates for nodes and clients
+// (config/give_certificates.h).
 
 #include <CLI/CLI.hpp>
 
@@ -8,9 +9,9 @@
 
 namespace cairn::cli {
 
-/// Adds the verb below `cairn keys`. The pointers must stay valid until the parsing ends.
+/// Adds the subcommand to `cairn keys`. The pointers must stay valid until parsing ends.
 void AddCertificates(CLI::App* keys, int* exit_code, const Streams& streams);
-/// Adds the options that fill the lists of prefixes in `limits`. They need the option `client`.
+/// Adds the options that fill the prefix lists in `limits`. Each requires the option `client`.
 void AddPrefixOptions(CLI::App* command, api::Caller* limits, CLI::Option* client);
 
 }  // namespace cairn::cli

@@ -37,7 +37,7 @@ struct ImportWords {
 
 using Remarks = std::optional<offline::SnapshotRemarks>;
 
-/// `remarks` is set if the file is a snapshot of etcd.
+/// Sets `remarks` if the file is an etcd snapshot.
 Result<offline::Imported> ImportFile(const ImportWords& words, const config::Cluster& cluster,
                                      const Streams& streams, Remarks* remarks) {
   if (words.version < kFloorVersion) {
@@ -52,7 +52,7 @@ Result<offline::Imported> ImportFile(const ImportWords& words, const config::Clu
   const auto progress = [&shown](std::string_view step, std::uint64_t done, std::uint64_t all) {
     shown.Show(done, all, [&] { return fmt::format("{}: {}", step, text::SizeText(done)); });
   };
-  // Before a pipe is read, which can't be done twice.
+  // Check the output directory first, because the input may be a pipe, which can't be read twice.
   const Status free = offline::CheckFree(words.out);
   const Result<offline::ImportInput> input =
       free.ok() ? offline::OpenImportInput(words.file, progress) : free;
@@ -65,7 +65,7 @@ Result<offline::Imported> ImportFile(const ImportWords& words, const config::Clu
   return made;
 }
 
-/// `"a", "b" and 7 more`.
+/// Returns text such as `"a", "b" and 7 more`.
 std::string SomeNamesText(const offline::SomeNames& names) {
   std::vector<std::string> words;
   words.reserve(names.first.size() + 1);

@@ -1,5 +1,5 @@
 #pragma once
-// The verb `import`.
+// `cairn import`: creates the data directories of a new cluster from an export or an etcd snapshot.
 
 #include <CLI/CLI.hpp>
 

@@ -40,12 +40,12 @@ struct InitWords {
   bool directory_follows_hosts = false;
 };
 
-/// All that is to be written.
+/// The files to write.
 struct InitPlan {
   std::string folder;
   config::Cluster cluster;
   bool is_local = true;
-  std::map<std::string, keys::KeyFile> key_files;  ///< By their paths.
+  std::map<std::string, keys::KeyFile> key_files;  ///< Keyed by path.
 
   [[nodiscard]] std::string KeyPath(const std::string& name) const {
     return folder + "/keys/" + name + ".key";
@@ -98,7 +98,7 @@ InitPlan PlanInit(const InitWords& words) {
   cluster.allow_faults = words.allow_faults;
   std::map<std::string, NodeId> nodes_at;
   for (NodeId id = 1; id <= (words.hosts.empty() ? words.nodes : words.hosts.size()); ++id) {
-    // The first node of each machine has the ports of node 1.
+    // The first node on each machine gets the ports of node 1.
     config::NodeAddress node =
         PlannedNode(plan.is_local ? id : ++nodes_at[text::Lower(words.hosts[id - 1])]);
     node.id = id;
@@ -123,7 +123,7 @@ InitPlan PlanInit(const InitWords& words) {
   return plan;
 }
 
-/// Usage if the folder has a file that would be written, or the data of an earlier cluster.
+/// Returns kUsage if a planned file or a node's data directory already exists.
 Status CheckInitOverwritesNothing(const InitPlan& plan) {
   std::vector<std::string> paths = {plan.cluster.path};
   for (const auto& [path, key] : plan.key_files) {
@@ -143,7 +143,7 @@ Status CheckInitOverwritesNothing(const InitPlan& plan) {
   return Status::Ok();
 }
 
-/// Makes the folder unless it exists. Whatever the umask is, it gets this mode.
+/// Creates the directory if it is missing, with exactly `mode` regardless of the umask.
 Status MakeInitFolder(const std::string& path, mode_t mode, std::vector<std::string>* made) {
   std::error_code error;
   if (std::filesystem::create_directories(path, error)) {
@@ -154,7 +154,7 @@ Status MakeInitFolder(const std::string& path, mode_t mode, std::vector<std::str
   return error ? storage::SystemError("create", path, error.value()) : Status::Ok();
 }
 
-/// `made` gets each path that was created. The cluster file comes last, so it never lacks its keys.
+/// Appends each new path to `created`. Writes the cluster file last, so it never lacks its keys.
 Status WriteInitFiles(const InitPlan& plan, std::vector<std::string>* made) {
   Status status = MakeInitFolder(plan.folder, 0755, made);
   if (status.ok() && !plan.key_files.empty()) {
@@ -171,7 +171,7 @@ Status WriteInitFiles(const InitPlan& plan, std::vector<std::string>* made) {
   const std::string text =
       std::string(config::kInitMark) + " You may edit it; every machine needs the same file.\n" +
       config::FormatCluster(plan.cluster, {.all = config::TableEntriesOf(plan.cluster)}, "");
-  // It has no secret, and a service runs as another user.
+  // The file is world-readable: it holds no secret, and the service runs as another user.
   const system::FileError error = system::CreateFile(path, text, mode_t{0644});
   if (error.step == system::FileError::Step::kCreate) {
     return storage::SystemError("create", path, error.number);
@@ -197,7 +197,7 @@ Status WriteInitPlan(const InitPlan& plan) {
   return status;
 }
 
-/// The commands that start the nodes on their machines.
+/// Returns the instructions for starting the nodes on their machines.
 std::string StartStepsOnHosts(const InitPlan& plan) {
   std::string steps = "Give each machine the cluster file and its own key only:\n\n";
   for (const config::NodeAddress& node : plan.cluster.nodes) {

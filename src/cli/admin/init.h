@@ -1,5 +1,5 @@
 #pragma once
-// The verb `init`: writes the cluster file and the keys of a new cluster.
+// `cairn init`: writes the cluster file and the keys of a new cluster.
 
 #include <CLI/CLI.hpp>
 

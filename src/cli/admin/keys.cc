@@ -25,7 +25,7 @@ namespace {
 struct KeyWords {
   std::string config;
   std::string name;
-  std::string role;  // Empty: a new client is a writer.
+  std::string role;  // If empty, a new client is a writer.
   api::Caller limits;
   std::string file;
   bool add = false;
@@ -63,7 +63,7 @@ Status Init(const KeyWords& words, const Streams& streams) {
   return Status::Ok();
 }
 
-/// Returns the sentences that report the change and the next step.
+/// Writes the credential into the cluster file. Returns a message on the change and the next step.
 Result<std::string> AddToClusterFile(const KeyWords& words, const std::string& setting,
                                      const std::string& value) {
   const Result<std::string> file = config::FindClusterFile(words.config);

@@ -1,5 +1,5 @@
 #pragma once
-// `cairn keys`: makes and shows the keys of nodes and clients (base/keys/key_file.h).
+// `cairn keys`: creates, shows and reloads the keys of nodes and clients (base/keys/key_file.h).
 
 #include <CLI/CLI.hpp>
 
@@ -7,7 +7,7 @@
 
 namespace cairn::cli {
 
-/// The pointers must stay valid until the parsing ends.
+/// Adds the command and its subcommands. The pointers must stay valid until parsing ends.
 void AddKeys(CLI::App* app, GlobalOptions* global, int* exit_code, Streams streams);
 
 }  // namespace cairn::cli

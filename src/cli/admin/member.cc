@@ -29,7 +29,7 @@ int RunMemberChange(const Invocation& verb, const MemberVerb& change, const Memb
   const auto say = [&](const std::string& sentence) {
     *verb.streams.err << "cairn " << name << ": " << sentence << "\n" << std::flush;
   };
-  // The signal ends the wait with a sentence on what goes on.
+  // Catch the signal, so that it ends the wait with a message on the state of the change.
   if (verb.streams.console == nullptr) {
     CatchEnd();
   }
@@ -80,7 +80,7 @@ void AddMemberCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
   for (const MemberVerb& change : kMemberVerbs) {
     AddMemberChange(member, context, change);
   }
-  // The new leader is not the node to ask first, so it is `other`.
+  // N is stored in `other`, because `node` would make the client contact that node first.
   auto words = std::make_shared<Words>();
   CLI::App* lead = AddVerb(
       member, context, "lead", "Transfer the leadership to node N", words,

@@ -1,5 +1,5 @@
 #pragma once
-// `cairn member`: the verbs that show and change the members and their roles.
+// `cairn member`: the subcommands that list and change the members and their roles.
 
 #include <CLI/CLI.hpp>
 #include <memory>

@@ -16,8 +16,8 @@ namespace {
 
 using MemberKind = client::MemberOrder::Kind;
 
-/// Without the cluster's key, the new node would try to form a cluster of its own. `writes_key`: the command
-/// will add a missing key to the file.
+/// Checks that the file has the cluster key, without which the new node would try to form its own
+/// cluster. `writes_key` means that the command will add a missing key to the file.
 Status CheckKeyOfFile(const config::Cluster& file, const client::Roll& roll, bool writes_key) {
   if (file.cluster_key.empty() && writes_key) {
     return roll.cluster_key.empty()
@@ -60,7 +60,7 @@ Result<config::PlannedEntry> PlanEntryAtHost(client::Client* client,
   return config::PlanNodeEntry(client->cluster(), order.node, host);
 }
 
-/// Deletes a key that was created for an order which the cluster has refused. Returns advice about an older key.
+/// Deletes a key that was created for a rejected request. Returns advice if the key is older.
 std::string DiscardPlannedEntry(const config::Cluster& file, const config::PlannedEntry& entry) {
   const std::string path = config::KeyFileOfNode(file, entry.node.id);
   if (entry.has_new_key) {
@@ -72,7 +72,7 @@ std::string DiscardPlannedEntry(const config::Cluster& file, const config::Plann
              : "";
 }
 
-/// Sets `entry` if the cluster file needs that entry once the chain has recorded the order.
+/// Sets `entry` if it must be written to the cluster file once the cluster has recorded the change.
 Result<client::MemberOrder> MemberOrderOf(client::Client* client, MemberKind kind,
                                           const MemberWords& words,
                                           std::optional<config::PlannedEntry>* entry) {
@@ -124,7 +124,7 @@ Status WritePlannedEntry(const config::Cluster& file, const config::PlannedEntry
   return status;
 }
 
-/// What a person should do once the table has the order.
+/// Returns the steps that the operator should take once the change is recorded.
 std::vector<std::string> MemberAdvice(const client::MemberOrder& order, const client::Roll& roll,
                                       const config::Cluster& file) {
   const std::string id = std::to_string(order.node);
@@ -165,7 +165,7 @@ OrderOutcome OrderMemberList(client::Client* client, bool as_file) {
   if (!roll.is_known) {
     return outcome;
   }
-  // A key that the file pins is never traded for what a node says.
+  // A key that is pinned in the file always wins over the key that a node reports.
   const config::Cluster& file = client->cluster();
   const std::string& key = file.cluster_key.empty() ? roll.cluster_key : file.cluster_key;
   outcome.text = as_file ? config::FormatCluster(file, roll.table, key) : RollText(roll);

@@ -11,12 +11,12 @@
 
 namespace cairn::cli {
 
-/// A verb that changes the table.
+/// A subcommand that changes the member table.
 struct MemberVerb {
   const char* name = "";
   client::MemberOrder::Kind kind = client::MemberOrder::Kind::kAdd;
   const char* what = "";
-  bool awaits_node = false;  ///< It takes --no-wait.
+  bool awaits_node = false;  ///< The subcommand accepts --no-wait.
 };
 inline constexpr std::array<MemberVerb, 5> kMemberVerbs = {{
     {"add", client::MemberOrder::Kind::kAdd, "Add node N, and wait until it votes", true},
@@ -30,7 +30,6 @@ inline constexpr std::array<MemberVerb, 5> kMemberVerbs = {{
      "Update node N, and wait until its new machine has taken its place", true},
 }};
 
-/// What was typed behind the verb.
 struct MemberWords {
   std::uint64_t node = 0;
   bool learner = false;
@@ -38,13 +37,14 @@ struct MemberWords {
   std::string host = {};  ///< If set, the node's entry is written into the cluster file.
 };
 
-/// `as_file`: the text is a cluster file. Without a majority it is what the answering nodes know.
+/// Lists the members, as a cluster file if `as_file` is set. Without a majority, lists what the
+/// reachable nodes know.
 [[nodiscard]] OrderOutcome OrderMemberList(client::Client* client, bool as_file);
 
 [[nodiscard]] OrderOutcome OrderLead(client::Client* client, NodeId node);
 
-/// Takes an address from the client's cluster file. `say` gets progress and advice, a sentence at a time.
-/// `goes_on`: as in client::ChangeWatcher.
+/// Requests the change and waits for it, until `keep_going` returns false. Passes progress and
+/// advice to `report`, one message at a time.
 [[nodiscard]] OrderOutcome OrderMemberChange(client::Client* client, const MemberVerb& verb,
                                              const MemberWords& words,
                                              const std::function<void(const std::string&)>& say,

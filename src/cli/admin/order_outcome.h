@@ -1,5 +1,5 @@
 #pragma once
-// The outcome of an admin's command, as text and as JSON.
+// The outcome of an administrative command, which can be printed as text or as JSON.
 
 #include <string>
 
@@ -8,14 +8,14 @@
 
 namespace cairn::cli {
 
-/// The exit code of a command that has changed the cluster, and then failed.
+/// The exit code of a command that changed the cluster and then failed.
 inline constexpr int kExitApplied = 8;
 
 struct OrderOutcome {
   client::OperationResult result = {};
-  std::string text = {};                   ///< For people; mostly empty unless the result is ok.
-  text::Json more = text::Json::object();  ///< The fields that the verb adds to its JSON.
-  bool is_partial = false;  ///< The cluster has applied the order, but a later step failed.
+  std::string text = {};                   ///< Human-readable output; usually empty after an error.
+  text::Json more = text::Json::object();  ///< Added to the command's JSON output.
+  bool is_partial = false;  ///< The cluster applied the request, but a later step failed.
 };
 
 }  // namespace cairn::cli

@@ -45,7 +45,7 @@ struct Restored {
   offline::NewCluster made;
   std::string name;
   bool key_given = false;
-  std::optional<Slot> unsigned_from = {};  ///< Of the restored blocks.
+  std::optional<Slot> unsigned_from = {};  ///< The first restored slot without a signature.
 };
 
 Result<offline::RestorePoint> PointOf(const RestoreWords& words) {
@@ -142,7 +142,7 @@ int RunRestore(const RestoreWords& words, const Streams& streams) {
   }
   if (words.json) {
     text::Json json{{"ok", true}, {"cluster", restored->name}, {"key_given", restored->key_given}};
-    json["ends_early"] = false;  // Scripts read this field. A backup that ends early is refused.
+    json["ends_early"] = false;  // Kept for scripts; a truncated backup is rejected.
     json["unsigned_from"] =
         restored->unsigned_from ? text::Json(*restored->unsigned_from) : text::Json();
     json["last_kept_write"] = SlotOfWrite(restored->made.last_kept);

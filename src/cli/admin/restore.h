@@ -1,6 +1,6 @@
 #pragma once
-// `cairn restore FILE… --out DIR`: makes the data directories of a whole cluster from a backup
-// (cli/offline/new_cluster.h). It needs no running node, and changes nothing that exists.
+// `cairn restore FILE… --out DIR`: creates the data directories of a whole cluster from a backup
+// (cli/offline/new_cluster.h). It needs no running node and changes no existing file.
 
 #include <CLI/CLI.hpp>
 #include <optional>

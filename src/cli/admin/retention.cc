@@ -10,7 +10,7 @@
 namespace cairn::cli {
 namespace {
 
-/// More than any name of a cluster has.
+/// Longer than any cluster name.
 constexpr std::size_t kMostTypedNameBytes = 1024;
 constexpr const char* kPruneInterrupted =
     "cairn prune: interrupted; pruning continues if the cluster has received the request, and "
@@ -25,7 +25,7 @@ struct RetentionWords {
   bool no_wait = false;
 };
 
-/// The first line of the input; empty if it can't be read.
+/// Asks the user to confirm. Returns the first line of input, or "" if it can't be read.
 std::string AskForClusterName(const Invocation& verb, const std::string& blocks) {
   if (verb.streams.console != nullptr) {
     *verb.streams.err << "this deletes all blocks " << blocks
@@ -64,7 +64,7 @@ int AskAndPrune(const Invocation& verb, const RetentionWords& words) {
                                               : AskForClusterName(verb, "up to now");
   const auto progress = [&verb](const std::string& step) {
     if (verb.streams.console == nullptr) {
-      SayAtEnd(kPruneInterrupted);  // The first step comes right before the order is sent.
+      SayAtEnd(kPruneInterrupted);  // The first step directly precedes the request.
     }
     *verb.streams.err << "cairn prune: " << step << "\n" << std::flush;
   };
@@ -79,7 +79,7 @@ void AddRetentionCommands(CLI::App* app, const std::shared_ptr<Context>& context
       AddVerb(app, context, "retain", "Show or set which blocks the cluster keeps",
               std::make_shared<Words>(),
               [words](const Invocation& verb, const Words&) { return AskAndRetain(verb, *words); });
-  // An empty word must be refused, and not read as no word.
+  // A callback is needed to reject an empty argument instead of treating it as absent.
   const auto take = [words](const CLI::results_t& typed) {
     words->policy = typed.at(0);
     return true;

@@ -1,5 +1,5 @@
 #pragma once
-// `cairn retain` and `cairn prune`: which blocks the cluster keeps.
+// `cairn retain` sets which blocks the cluster keeps, and `cairn prune` deletes old blocks at once.
 
 #include <memory>
 

@@ -38,7 +38,7 @@ Status CheckClusterName(const client::Client& client, const std::string& name,
                              command + " --yes`");
 }
 
-/// Also returns true if the oldest block can't be read.
+/// Returns true if the oldest block is older than `seconds`, or can't be read.
 bool HasOlderBlocks(client::Client* client, std::uint64_t seconds) {
   Slot oldest = 1;
   for (const client::NodeReport& node : client->StatusOfAll()) {

@@ -25,9 +25,9 @@
 namespace cairn::cli {
 namespace {
 
-/// How long the nodes have to answer before a line says which of them do.
+/// How long to wait for all nodes before printing which of them respond.
 constexpr Micros kFirstAnswers = 500'000;
-/// How long a recording goes on after Ctrl-C.
+/// How long a recording continues after Ctrl-C.
 constexpr Micros kLastEvents = 300'000;
 
 bool HasColour(const Streams& streams) {
@@ -35,20 +35,18 @@ bool HasColour(const Streams& streams) {
          std::getenv("NO_COLOR") == nullptr;
 }
 
-/// One execution of the verb.
 class Watching {
  public:
   Watching(const GlobalOptions& global, const Streams& streams)
       : json_(global.json), colour_(HasColour(streams)), streams_(streams) {}
 
   Status Prepare(const TraceCommand& command, const GlobalOptions& global);
-  /// Runs until the output is closed or the recording ends. Returns why it ended.
+  /// Runs until the recording is saved or an error occurs, such as a closed output.
   Status Run();
 
  private:
   using News = client::TraceFeed::News;
   void Take(const News& news);
-  /// Opens the file of the recording; fails if it can't be written.
   Status OpenHtml(std::ios::openmode mode, std::ofstream* file) const;
   Status SaveRecording();
   void SayWhoAnswers();
@@ -68,7 +66,7 @@ class Watching {
   std::set<NodeId> answering_;
   std::set<NodeId> refusing_;
   Status refusal_;
-  bool said_ = false;  // which nodes answer
+  bool said_ = false;  // whether PrintRespondingNodes has run
 };
 
 Status Watching::Prepare(const TraceCommand& command, const GlobalOptions& global) {
@@ -109,7 +107,7 @@ Status Watching::Prepare(const TraceCommand& command, const GlobalOptions& globa
   }
   recording_.emplace(cluster_, nodes_);
   CatchEnd();
-  // Fails now rather than after the lecture. An existing file keeps its content until the end.
+  // Fail early if the file is not writable. An existing file keeps its content until the end.
   const bool exists = ::access(html_.c_str(), F_OK) == 0;
   std::ofstream file;
   Status opened = OpenHtml(std::ios::app, &file);

@@ -1,5 +1,5 @@
 #pragma once
-// `cairn trace`: shows the events of all nodes in one stream, until somebody ends it.
+// `cairn trace`: prints the events of all nodes as one stream, or records them in an HTML file.
 
 #include <cstdint>
 #include <string>
@@ -12,23 +12,22 @@
 namespace cairn::cli {
 
 struct TraceCommand {
-  std::vector<std::string> kinds;  ///< As ParseTraceKinds takes them.
-  std::vector<NodeId> nodes;       ///< None: all.
-  std::string html = {};           ///< The file for a recording; empty: print the events.
+  std::vector<std::string> kinds;  ///< In the format of api::ParseTraceKinds.
+  std::vector<NodeId> nodes;       ///< Empty means all nodes.
+  std::string html = {};           ///< The path of the recording; empty means print the events.
 };
 
-/// Runs until the process is ended, its output is closed or its recording is full. Returns early if no node answers within
-/// the timeout, or if all nodes refuse.
+/// Runs until the process is stopped, the output is closed or the recording is full, and returns
+/// the exit code. Fails if no node answers within the timeout, or all nodes reject the client.
 [[nodiscard]] int RunTrace(const TraceCommand& command, const GlobalOptions& global,
                            const Streams& streams);
 
-/// Adds the verb.
 void AddTrace(CLI::App* app, GlobalOptions* global, int* exit_code, const Streams& streams);
 
-/// "09:40:12.123456 node 2  Promise 4.2 -> 3, accepted 3.1, tip 41".
+/// Returns a line such as "09:40:12.123456 node 2  Promise 4.2 -> 3, accepted 3.1, tip 41".
 [[nodiscard]] std::string TraceText(const TraceLine& line);
-/// Fields: time node event kind text, and those that the event has: to from ballot promised
-/// accepted first decided slot tip requests blocks us events by refused lost.
+/// Returns the fields time, node, event, kind and text, and where they apply: to, from, ballot,
+/// promised, accepted, first, decided, slot, tip, requests, blocks, us, events, by, refused, lost.
 [[nodiscard]] text::Json TraceJson(const TraceLine& line);
 
 }  // namespace cairn::cli

@@ -6,7 +6,7 @@
 namespace cairn::cli {
 namespace {
 
-/// The longest time for which a line is held back, or for which a silent node is waited for.
+/// The longest time to hold a line, or to wait for a silent node.
 constexpr Micros kLongestHold = 200'000;
 
 }  // namespace
@@ -26,7 +26,7 @@ std::vector<TraceLine> TraceMerge::Take(Micros now) {
     up_to = now - told.at < kLongestHold ? std::min(up_to, told.up_to) : up_to;
   }
   for (const Held& held : held_) {
-    // All lines before it are released, too.
+    // Releasing an overdue line also releases all earlier lines.
     up_to = now - held.came >= kLongestHold ? std::max(up_to, held.line.event.time) : up_to;
   }
   std::vector<TraceLine> lines;

@@ -1,7 +1,7 @@
 #pragma once
-// Merges the traces of many nodes, ordered by the time of each event. A line is held back until
-// every node that answers has reported all events up to its time, but only for a moment: the nodes'
-// clocks may differ, and the reader wants to see current events.
+// Merges the traces of several nodes by event time. A line is held until every responding node has
+// reported all events up to its time, but for at most 200 ms: the nodes' clocks may differ, and the
+// user wants to see current events.
 
 #include <map>
 #include <vector>
@@ -17,9 +17,9 @@ struct TraceLine {
 
 class TraceMerge {
  public:
-  /// Adds events that a node reported at `now`, by a monotonic clock.
+  /// Adds events that were received from `node` at the monotonic time `now`.
   void Add(NodeId node, const api::TracePart& part, Micros now);
-  /// Returns the lines that need not be held back any longer, in order.
+  /// Removes and returns the lines that no longer need to be held, in order.
   std::vector<TraceLine> Take(Micros now);
 
  private:
@@ -28,10 +28,10 @@ class TraceMerge {
     Micros came = 0;
   };
   struct Told {
-    Micros up_to = 0;  // by the node's clock
+    Micros up_to = 0;  // All events up to this time have arrived; by the node's clock.
     Micros at = 0;
   };
-  std::vector<Held> held_;  // by time
+  std::vector<Held> held_;  // sorted by event time
   std::map<NodeId, Told> told_;
 };
 

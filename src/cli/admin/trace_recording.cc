@@ -111,7 +111,7 @@ std::string TraceRecording::Html() const {
   for (const auto& [node, lane] : lanes_) {
     data["ids"].push_back(node);
   }
-  // Without "<", no key or value can end the script element that holds the data.
+  // Escape "<", so that no key or value can close the script element that holds the data.
   std::string escaped;
   for (const char letter : text::Dump(data)) {
     escaped += letter == '<' ? std::string("\\u003c") : std::string(1, letter);

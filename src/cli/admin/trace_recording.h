@@ -1,7 +1,7 @@
 #pragma once
-// `cairn trace --html`: collects the events of all nodes in the form that the page replays
-// (node/door/http/page/recording.js), and puts them into one HTML file. The events are those that the live
-// page gets, so both show the same steps.
+// `cairn trace --html`: collects the events of all nodes and embeds them in one HTML file, which
+// replays them (node/door/http/page/recording.js). The live page gets the same events, so both show
+// the same steps.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,17 +17,17 @@ namespace cairn::cli {
 
 class TraceRecording {
  public:
-  /// Keeps the file near 2 MB, which a browser draws in seconds.
+  /// Keeps the file near 2 MB, which a browser renders in seconds.
   static constexpr std::size_t kMaxEvents = 10'000;
 
-  /// `nodes` are the nodes that are watched from the start.
+  /// `nodes` are the nodes that are traced from the start.
   TraceRecording(config::Cluster cluster, const std::vector<NodeId>& nodes);
 
   void Add(const client::TraceFeed::News& report);
-  /// Records the disks of the nodes that are down, if this machine has their default data directories.
+  /// Records the disk state of each node that is down, if its default data directory is local.
   void ReadDirectories();
   [[nodiscard]] std::size_t size() const { return events_.size(); }
-  /// Returns a page that needs no other file.
+  /// Returns a self-contained page.
   [[nodiscard]] std::string Html() const;
 
  private:

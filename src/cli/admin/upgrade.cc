@@ -11,11 +11,11 @@ namespace {
 
 struct UpgradeOptions {
   std::vector<NodeId> without;
-  ClusterVersion to = 0;  // 0 selects TargetOfUpgrade.
+  ClusterVersion to = 0;  // 0 selects DefaultUpgradeTarget.
   bool dry_run = false;
 };
 
-/// The newest version that this program and any node run, which `status` names too.
+/// Returns the newest version that both this binary and at least one node support.
 ClusterVersion TargetOfUpgrade(const std::vector<client::NodeReport>& reports) {
   ClusterVersion newest = 0;
   for (const client::NodeReport& node : reports) {
@@ -56,7 +56,7 @@ client::OperationResult AskForUpgrade(client::Client* client, ClusterVersion ver
   if (!options.dry_run) {
     return client->Manage(call);
   }
-  // Every cluster has the first version, so this order changes nothing. It needs a leader and an admin.
+  // An upgrade to the first version is a no-op, but verifies the leader and the admin role.
   const client::OperationResult probe =
       client->Manage({.kind = call.kind, .version = kFirstVersion});
   if (probe.code == Code::kUnknownOutcome) {

@@ -1,5 +1,5 @@
 #pragma once
-// `cairn upgrade`: raises the cluster version to a chosen one, or to the newest that all nodes support.
+// `cairn upgrade`: raises the cluster version to a given one, or to the newest that is supported.
 
 #include <memory>
 

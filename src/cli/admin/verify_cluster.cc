@@ -14,7 +14,7 @@
 namespace cairn::cli {
 namespace {
 
-/// The comparison starts again if a node prunes a block that it needs.
+/// The check restarts if a node prunes a block that it needs.
 constexpr int kMaxComparisons = 10;
 
 std::string Name(NodeId node) { return "node " + std::to_string(node); }
@@ -67,7 +67,7 @@ class Comparison {
   [[nodiscard]] bool was_pruned() const { return was_pruned_; }
 
  private:
-  /// A node that has stopped meanwhile is unreachable; any other status but kCompacted is a problem of the node.
+  /// Records the node's error. kUnavailable and kCompacted also mark the node as unreachable.
   void Note(NodeVerdict* node, const Status& status) {
     if (status.code() == Code::kCompacted) {
       was_pruned_ = node->below_a_base = true;
@@ -83,7 +83,7 @@ class Comparison {
     }
   }
 
-  /// A node that has not reached the base of another one has no block in common with it.
+  /// A node that has not reached another node's base shares no block with that node.
   void LeaveOutBelowBases() {
     const Slot base = std::ranges::max(verdict_.nodes, {}, &NodeVerdict::base).base;
     for (NodeVerdict& node : verdict_.nodes) {
@@ -95,14 +95,13 @@ class Comparison {
     }
   }
 
-  /// Of the voters.
   [[nodiscard]] std::size_t Answering() const {
     return static_cast<std::size_t>(
         std::count_if(verdict_.nodes.begin(), verdict_.nodes.end(),
                       [](const NodeVerdict& node) { return node.reachable && node.votes; }));
   }
 
-  /// The node's hash at the slot; nothing, with its problem noted, if it has none.
+  /// Returns the node's hash at `slot`. On failure, records the error and returns nullopt.
   std::optional<Hash> HashOf(NodeVerdict* node, Slot slot) {
     const auto known = hashes_.find({node->node, slot});
     if (known != hashes_.end()) {
@@ -120,7 +119,7 @@ class Comparison {
     return hash;
   }
 
-  /// Chooses the node that knows most from the largest group that agrees at the common slot.
+  /// Chooses the most advanced node of the largest group that agrees at the common slot.
   bool ChooseReference() {
     if (Answering() < QuorumOf(voters_)) {
       return false;
@@ -170,7 +169,7 @@ class Comparison {
     }
   }
 
-  /// Equal hashes mean equal histories: below the first difference all are equal, from it on none.
+  /// Uses binary search: all hashes are equal below the first difference, and none from there on.
   void FindFirstDifference(NodeVerdict* node) {
     const Slot base = std::max(node->base, reference_->base);
     Slot low = base;
@@ -201,7 +200,7 @@ class Comparison {
                "the last `cairn restore` or `cairn recover`."));
   }
 
-  /// The file's nodes need not be those that formed the cluster.
+  /// Ignores the node list, because the file's nodes need not be those that formed the cluster.
   [[nodiscard]] bool IsGenesisOfFile(const Block& block) const {
     const Result<chain::GenesisParameters> found = chain::ReadGenesis(block);
     if (!found.ok()) {
@@ -297,7 +296,7 @@ class Comparison {
   ClusterVerdict verdict_;
   std::size_t voters_ = 0;
   bool was_pruned_ = false;
-  Status proofs_;  // whether the cluster can give them
+  Status proofs_;  // an error if the cluster can't produce proofs
   std::map<NodeId, Hash> eras_;
   NodeVerdict* reference_ = nullptr;
   std::map<std::pair<NodeId, Slot>, Hash> hashes_;

@@ -2,11 +2,11 @@
 // `cairn verify --cluster`: checks that the nodes of a running cluster have the same chain, that
 // the chain verifies, and that their states are equal (verify_states.h).
 //
-// Equal hashes at a slot mean equal histories up to it. So one hash of each node is compared at the
-// common slot, the smallest decided slot that any node reports, and another one at the highest slot
-// that each node knows. Decided blocks never change, so a cluster under load can be compared, too.
-// Then the chain of one node, or of each node (`full`), is fetched and verified block by block.
-// A node that has a base is compared and verified from there on.
+// Equal hashes at a slot imply equal histories up to that slot, so two hashes per node suffice: one
+// at the common slot, which is the lowest decided slot of any node, and one at the highest slot
+// that the node shares with a reference node. Decided blocks never change, so this also works under
+// load. Then the chain of the reference, or of every node, is fetched and verified block by block.
+// A pruned chain is compared and verified from its base on.
 
 #include <cstdint>
 #include <optional>
@@ -19,40 +19,41 @@
 
 namespace cairn::cli {
 
-/// The result for one node.
 struct NodeVerdict {
   NodeId node = 0;
-  bool votes = true;  ///< Others are compared, too, but make no majority.
+  bool votes = true;  ///< Non-voters are compared, but don't count towards a majority.
   bool reachable = false;
   Slot decided = 0;
-  Slot base = 0;              ///< Its blocks below this slot are pruned.
-  bool below_a_base = false;  ///< It answers, but can't be compared, and counts as not reachable.
-  Slot compared = 0;          ///< The slot at which it was compared with the reference.
+  Slot base = 0;              ///< The node has pruned its blocks below this slot.
+  bool below_a_base = false;  ///< Pruning prevents a comparison; the node counts as unreachable.
+  Slot compared = 0;          ///< The slot at which the node was compared with the reference.
   std::optional<Slot> first_difference;  ///< The first slot that differs from the reference.
-  std::uint64_t blocks = 0;              ///< Fetched from this node and verified.
-  Status problem;                        ///< Why it does not verify, or not answer.
+  std::uint64_t blocks = 0;              ///< Blocks fetched from this node and verified.
+  Status problem;                        ///< Why the node failed verification or did not answer.
   bool is_starting = false;              ///< See NodeReport::is_starting.
-  bool has_equal_state = false;          ///< A majority has confirmed its whole state.
+  bool has_equal_state = false;          ///< A majority has confirmed the node's whole state.
 };
 
 struct ClusterVerdict {
-  std::vector<NodeVerdict> nodes;  ///< Ascending by id.
+  std::vector<NodeVerdict> nodes;  ///< Sorted by id.
   Slot common = 0;
   Hash hash;             ///< The reference's hash at the common slot.
-  NodeId reference = 0;  ///< Compared with the others; in the largest group that agrees.
+  NodeId reference = 0;  ///< The most advanced node of the largest group that agrees.
   std::uint64_t blocks = 0;
-  std::uint64_t requests = 0;  ///< In the verified blocks.
-  /// Integrity if nodes differ or a block does not verify; Unavailable if no majority answers.
+  std::uint64_t requests = 0;  ///< Requests in the verified blocks.
+  /// kIntegrity if nodes differ or a block is invalid; kUnavailable if no majority answers.
   Status status;
 };
 
-/// Checks the blocks that are decided when it starts. Starts again if a node prunes them meanwhile.
+/// Checks the blocks that are decided at the time of the call, and retries if a node prunes them
+/// meanwhile. With `full`, verifies the chain of every node instead of only the reference's.
 [[nodiscard]] ClusterVerdict VerifyCluster(client::Client* client, bool full);
 
-/// One line for each node, and a summary of what was verified.
+/// Returns one line per node and, on success, a summary of what was verified.
 [[nodiscard]] std::string VerdictText(const ClusterVerdict& verdict);
-/// Fields: ok error message common_slot hash reference blocks requests, nodes. Each node has id
-/// reachable decided compared equal first_difference blocks equal_state message, and base if it has one.
+/// Returns the fields ok, error, message, common_slot, hash, reference, blocks, requests and nodes.
+/// Each node has id, reachable, decided, compared, equal, first_difference, blocks, equal_state,
+/// message and, if it has pruned, base.
 [[nodiscard]] text::Json VerdictJson(const ClusterVerdict& verdict);
 
 }  // namespace cairn::cli

@@ -15,7 +15,8 @@ namespace {
 
 constexpr Micros kComparisonPoll = 50'000;
 
-/// The progress of one node. A round may be under way before the request, and the next one may fail.
+/// Tracks one node's hashing. Several rounds count as progress, because one may be running before
+/// the request, and the next may fail.
 struct HashProgress {
   static constexpr int kMaxRounds = 4;
 
@@ -29,7 +30,7 @@ struct HashProgress {
   int ended_rounds = 0;
 };
 
-/// Returns kIntegrity if the node knows of a difference, or has noticed one since its status was `first`.
+/// Returns kIntegrity if the node reports a difference, or has found one since the status `first`.
 Status CheckDifferences(const api::StatusReport& report, const api::ComparisonStatus& first) {
   if (const auto note = report.coded_notes.find(api::NoteCode::kStatesDiffer);
       note != report.coded_notes.end()) {
@@ -67,11 +68,11 @@ Result<std::vector<NodeId>> VerifyStates(client::Client* client, const std::vect
       }
       api::ComparisonStatus& first = requests.try_emplace(node, status).first->second;
       CAIRN_RETURN_IF_ERROR(CheckDifferences(report.value(), first));
-      // A node that has restarted counts anew, and compares its state without a request.
+      // A restarted node resets its counters, and compares its state without a request.
       if (status.confirmed >= std::min(first.requested, status.requested)) {
         confirmed.push_back(node);
       } else if (report->replica.quorum && !report->replica.full) {
-        awaited.push_back(node);  // The other nodes take no blocks, and may never reach the slot.
+        awaited.push_back(node);  // Without a quorum or free space, a node may never get there.
       }
       if (hashed[node].Advance(status.hashed_bytes)) {
         deadline = environment.now() + client->timeout();

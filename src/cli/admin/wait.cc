@@ -14,7 +14,7 @@ namespace {
 
 constexpr Micros kUsualWait = 30 * kSecond;
 
-/// Usage if the conditions can never hold.
+/// Returns kUsage if there is no condition, or if the conditions can never hold.
 Status CheckWaitConditions(const WaitConditions& wanted, client::Client* client) {
   if (wanted.IsEmpty()) {
     return Status::Usage(

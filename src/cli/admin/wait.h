@@ -1,5 +1,5 @@
 #pragma once
-// The verb `wait`.
+// `cairn wait`: blocks until the cluster is in a given state (wait_conditions.h).
 
 #include <CLI/CLI.hpp>
 #include <memory>

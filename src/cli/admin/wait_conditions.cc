@@ -25,7 +25,8 @@ bool HasItsVote(const Members& table, const api::StatusReport& node) {
          (table.all.empty() || (member != nullptr && member->VotesAs(node.incarnation)));
 }
 
-/// Null if there is none. A leader's word is not enough: it notices the loss of its majority a moment late.
+/// Returns the leader that a majority follows, or null. The leader's own report is not enough,
+/// because it notices the loss of its majority late.
 const api::StatusReport* FollowedLeader(const std::vector<client::NodeReport>& members) {
   for (const client::NodeReport& candidate : members) {
     const std::optional<api::StatusReport>& own = candidate.report;
@@ -45,7 +46,7 @@ const api::StatusReport* FollowedLeader(const std::vector<client::NodeReport>& m
   return nullptr;
 }
 
-/// One round of reports. Each `Lack` function says what is missing, as a sentence; empty: nothing.
+/// One round of status reports. The WhyNot functions return "" if their condition holds.
 class WaitRound {
  public:
   explicit WaitRound(client::Survey survey)
@@ -67,7 +68,7 @@ class WaitRound {
     return found == all_.end() ? Status::Ok() : Status(found->refused, found->reason);
   }
 
-  /// `goal`: the slot that a node must have applied to have caught up.
+  /// Returns the unmet conditions, or "". A node has caught up once it has applied `target_slot`.
   [[nodiscard]] std::string Lack(const WaitConditions& wanted, Slot goal) const {
     std::vector<std::string> lacks;
     lacks.reserve(wanted.up.size());
@@ -123,7 +124,7 @@ class WaitRound {
   }
 
  private:
-  /// Returns kFull if full disks leave too few voters for an election. Forming a cluster needs all of them.
+  /// Returns kFull if full disks leave too few voters for an election. Bootstrap needs all voters.
   [[nodiscard]] Status LackOfSpace() const {
     const client::Roll roll = client::TakeRoll(members_);
     const std::size_t voters = roll.table.CountVoters();
@@ -171,7 +172,7 @@ class WaitRound {
       const auto hears = [id](const api::LinkStatus& link) {
         return link.peer == id && link.state == api::LinkState::kUp;
       };
-      // A paused node does not notice that a link falls silent.
+      // A paused node does not notice that a link has gone down.
       if (node.report && node.report->replica.role != api::NodeRole::kPaused &&
           std::ranges::any_of(node.report->links, hears)) {
         return NodeWords(node.node, "still hears node " + std::to_string(id));
@@ -186,7 +187,7 @@ class WaitRound {
         id, node != all_.end() && node->is_starting ? "is still starting" : "does not answer");
   }
 
-  /// Requires: a leader, like the next two.
+  /// Requires a leader, as do WhyNotVoting and WhyNotAtTip.
   [[nodiscard]] std::string LackOfBlocks(NodeId id, Slot goal) const {
     const api::StatusReport* const node = client::ReportOf(all_, id);
     if (node == nullptr) {
@@ -224,14 +225,14 @@ class WaitRound {
       return NodeWords(id,
                        "has another tip than the leader, at slot " + std::to_string(status.tip));
     }
-    // A block that readmits it is still to come.
+    // A voter that acts as a learner still waits for the block that restores its vote.
     return status.role == api::NodeRole::kLearner && leader_->members.table.HasVoter(id)
                ? LackOfVote(id)
                : "";
   }
 
   const std::vector<client::NodeReport> members_;
-  std::vector<client::NodeReport> all_;  // also nodes that are no members
+  std::vector<client::NodeReport> all_;  // includes non-members
   const api::StatusReport* const leader_;
 };
 
@@ -239,10 +240,10 @@ WaitOutcome AskInRounds(client::Client* client, const WaitConditions& conditions
                         const std::function<Status()>& goes_on) {
   const client::Environment& environment = client->environment();
   const Micros deadline = environment.now() + timeout;
-  std::optional<api::ReplicaStatus> first;  // the present leader, when it was first seen
+  std::optional<api::ReplicaStatus> first;  // the current leader's status when first seen
   client::ObstacleTimer timer;
   for (;;) {
-    // With less than a second for its answer, a node that is up would count as down.
+    // Allow at least a second for the replies, or a running node would count as down.
     client->SetTimeout(std::max(deadline - std::min(deadline, environment.now()), kSecond));
     const WaitRound round(client::SurveyNodes(*client));
     WaitOutcome outcome;

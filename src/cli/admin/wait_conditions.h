@@ -1,5 +1,5 @@
 #pragma once
-// The conditions of `cairn wait`, judged by the nodes' status reports, and the wait for them.
+// Polls the nodes' status reports until given conditions hold, for `cairn wait` and `cairn dev`.
 
 #include <functional>
 #include <optional>
@@ -10,22 +10,22 @@
 
 namespace cairn::cli {
 
-/// All of these must hold in one round of reports.
+/// All conditions must hold in the same round of reports.
 struct WaitConditions {
-  /// A node says that it leads, and a majority of the voters answer and follow it.
+  /// A node reports that it leads, and a majority of the voters answer and follow it.
   bool leader = false;
-  NodeId old_leader = 0;   ///< Likewise, and it is not this node. 0: no condition.
-  bool no_leader = false;  ///< No node says that it leads.
+  NodeId old_leader = 0;   ///< A majority follows a leader other than this node; 0 disables this.
+  bool no_leader = false;  ///< No node reports that it leads.
   std::vector<NodeId> up = {};
-  /// They do not answer, and no node that answers hears them.
+  /// These nodes do not answer, and no reachable node has a live link to them.
   std::vector<NodeId> down = {};
-  /// They have applied all that the leader had when it was first seen, so this comes about under load, too.
+  /// These nodes have applied the tip that the leader had when first seen; reachable under load.
   std::vector<NodeId> caught_up = {};
-  /// They have caught up, and vote with the data directory that they have now.
+  /// These nodes have caught up, and vote with their current data directory.
   std::vector<NodeId> readmitted = {};
-  /// All members but those of `down` have applied the leader's newest block, and none waits for its vote.
+  /// All members except `down` have applied the leader's tip, and none waits to regain its vote.
   bool same_tip = false;
-  bool signs = false;  ///< The cluster has its key.
+  bool signs = false;
 
   [[nodiscard]] bool NeedLeader() const {
     return leader || old_leader != 0 || same_tip || signs || !caught_up.empty() ||
@@ -37,15 +37,15 @@ struct WaitConditions {
 };
 
 struct WaitOutcome {
-  /// At the timeout: Unavailable if no leader has a majority, else ConditionFailed. The message says what is
-  /// missing. If a node refuses this client, it is that refusal. An obstacle that a node reports ends the wait
-  /// early: with Full if there is no leader, else with ConditionFailed.
+  /// After a timeout, kUnavailable if no leader has a majority and kConditionFailed otherwise; the
+  /// message lists the unmet conditions. If a node rejects this client, that error. A lasting
+  /// obstacle ends the wait early: kFull if there is no leader, and kConditionFailed otherwise.
   Status status = {};
   std::optional<api::ReplicaStatus> leader = std::nullopt;
 };
 
-/// Asks the nodes until the conditions hold, and at least once. `goes_on` may end the wait with an error. It sets
-/// the client's timeout for that time.
+/// Polls the nodes, at least once, until the conditions hold. An error from `on_poll` ends the
+/// wait. Overrides the client's timeout during the call.
 [[nodiscard]] WaitOutcome Await(client::Client* client, const WaitConditions& conditions,
                                 Micros timeout, const std::function<Status()>& goes_on = nullptr);
 

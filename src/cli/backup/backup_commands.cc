@@ -110,7 +110,7 @@ void AddBackupCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
   AddUnsigned(verify, &given->is_unsigned);
   verify->add_flag("--json", context->global->json, "print JSON");
   verify->callback([context, words, given] {
-    // These options may stand before `verify`.
+    // These options may also precede `verify`.
     if (given->trust.cluster_key.empty()) {
       given->trust.cluster_key = words->trust.cluster_key;
     }

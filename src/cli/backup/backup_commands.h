@@ -1,5 +1,5 @@
 #pragma once
-// The verbs `backup`, `backup verify` and `export`.
+// Defines the commands `cairn backup`, `cairn backup verify` and `cairn export`.
 
 #include <memory>
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace cairn::cli {
 
-/// For the verbs that read a series of files.
+/// The help text for the FILE argument of commands that read a series of backups.
 inline constexpr char kSeriesHelp[] =
     "a full backup, then incremental ones and archives in their order; - reads standard input";
 void AddUnsigned(CLI::App* verb, bool* is_unsigned);
@@ -19,7 +19,8 @@ struct VerifyBackupWords {
   TrustWords trust = {};
   bool is_unsigned = false;
 };
-/// Prints the verdict on a series of backup files, and returns the exit code. Errors name `command`.
+/// Verifies a series of backup files, prints the result and returns the exit code. Error messages
+/// start with `command_name`.
 [[nodiscard]] int RunVerifyBackup(const Context& context, const char* command,
                                   const VerifyBackupWords& words);
 

@@ -12,7 +12,7 @@ namespace {
 
 using BackupStep = api::BackupCall::Step;
 
-/// Adds the node's kept heads up to the size of `newest`, and returns its base.
+/// Adds the node's stored heads up to the size of `newest`, and returns the node's base.
 Result<backup::BaseName> AddKeptHeadsOf(client::Client* client, NodeId node,
                                         const chain::Head& newest, BackupNodes* nodes) {
   for (Slot first = 0;;) {
@@ -39,12 +39,12 @@ Result<backup::BaseName> AddKeptHeadsOf(client::Client* client, NodeId node,
   }
 }
 
-/// A follower hears of a decision a moment after its leader.
+/// Checks the tip, not the decided slot, because a follower learns of decisions after its leader.
 bool IsCurrentForBackup(const api::ReplicaStatus& status, Slot last) {
   return status.tip >= last && status.lost == 0 && status.role != api::NodeRole::kPaused;
 }
 
-/// The smaller, the earlier the node is asked.
+/// Nodes with a lower rank are tried first.
 int RankForBackup(const client::NodeReport& node, NodeId preferred, Slot last) {
   if (!node.report) {
     return 4;
@@ -57,7 +57,7 @@ int RankForBackup(const client::NodeReport& node, NodeId preferred, Slot last) {
                                                  : 1;
 }
 
-/// Keeps in the order the nodes that have the block at `first`. Compacted if all that answer have pruned it.
+/// Removes the nodes that have pruned slot `first`. Returns kCompacted if all reachable nodes have.
 Status LeaveOutPruned(const std::map<NodeId, Slot>& bases, Slot first, std::vector<NodeId>* order) {
   std::erase_if(*order,
                 [&](NodeId node) { return bases.contains(node) && bases.at(node) > first; });
@@ -113,7 +113,7 @@ Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& 
   if (nodes.answering.empty()) {
     return refusal;
   }
-  // The node that made the proof has these, but it may be gone by now.
+  // The node that built the proof stores these heads, but it may be down by now.
   for (const chain::ProofLeg& leg : proof.legs) {
     if (const Result<chain::Head> kept = backup::ReadHead(leg.head); kept.ok()) {
       nodes.heads.try_emplace(kept->size, leg.head);
@@ -123,7 +123,7 @@ Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& 
 }
 
 void GiveUpBackup(client::Client* client, const BackupNodes& nodes) {
-  (void)AnnounceBackup(client, nodes, 0);  // The nodes note no backup that ends at slot 0.
+  (void)AnnounceBackup(client, nodes, 0);  // Nodes don't record a backup that ends at slot 0.
 }
 
 bool AnnounceBackup(client::Client* client, const BackupNodes& nodes, Slot last) {

@@ -18,7 +18,7 @@ Status StillNeeded(const std::string& file) {
                        "if you no longer need its series");
 }
 
-/// As many of the file's first bytes as the magic has.
+/// Returns the file's first bytes, up to the length of backup::kMagic.
 std::string FrontOfFile(const std::string& file) {
   std::string front(backup::kMagic.size(), '\0');
   std::ifstream stream(file, std::ios::binary);
@@ -26,7 +26,7 @@ std::string FrontOfFile(const std::string& file) {
   return front;
 }
 
-/// Usage if the draft of `file` would replace anything but the draft of an earlier run.
+/// Returns kUsage if the temporary file would overwrite anything but an earlier run's leftover.
 Status CheckDraftPlace(const std::string& file, const std::string& after) {
   const std::string draft = file + ".new";
   std::error_code unknown;

@@ -1,6 +1,6 @@
 #pragma once
-// Decides whether a new backup may take the place of a file. Neither a slip of the hand nor a job that runs
-// on after a disaster may cost a file that the new backup does not make up for.
+// Decides whether a new backup may overwrite a file. Neither a typo nor a job that keeps running
+// after a disaster may destroy a file that the new backup does not supersede.
 
 #include <optional>
 #include <string>
@@ -10,17 +10,17 @@
 namespace cairn::cli {
 
 struct BackupPlace {
-  std::string path = {};  ///< Of the file itself, if the name is a symbolic link.
-  /// Of the backup that is there, if its first frame can be read.
+  std::string path = {};  ///< If the given name is a symbolic link, the file that it points to.
+  /// The first frame of the backup that exists at `path`, if that frame is readable.
   std::optional<backup::Start> holds = {};
 };
 
-/// Usage if `file` or `file`.new exists and is no backup, or is the one that the new backup continues
-/// (`after`).
+/// Inspects `file`. Returns kUsage if it or `file`.new exists and is not a backup, or is `after`,
+/// the file that the new backup continues.
 [[nodiscard]] Result<BackupPlace> FindBackupPlace(const std::string& file,
                                                   const std::string& after);
-/// Usage if the backup that is there is of another cluster or reaches further, or if it begins before
-/// the new one.
+/// Returns kUsage if the existing backup belongs to another cluster, or if it ends after or begins
+/// before `next`.
 [[nodiscard]] Status CheckReplaceable(const BackupPlace& place, const backup::Start& next);
 
 }  // namespace cairn::cli

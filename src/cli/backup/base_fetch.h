@@ -1,6 +1,6 @@
 #pragma once
-// Copies the base of a backup from the nodes into its file (piece_fetch.h). The index is verified by the
-// digest, and each part by the index.
+// Copies the base checkpoint from the nodes into a backup file (item_fetcher.h). The index is
+// verified against the digest, and each part against the index.
 
 #include <cstdint>
 #include <functional>
@@ -10,8 +10,9 @@
 
 namespace cairn::cli {
 
-/// `progress` gets the bytes so far, all bytes, and the node that sends them. The errors are those of
-/// PieceFetch::Next and of the writer; Usage if the base needs a newer program. Requires: there is a base.
+/// Writes `nodes.base`, which must exist, and calls `progress` after each part with byte counts and
+/// the sending node. Returns the errors of ItemFetcher::Next and of the writer, kIntegrity if the
+/// index is invalid, and kUsage if the base needs a newer release.
 [[nodiscard]] Status CopyBase(
     client::Client* client, const std::function<Micros()>& now, const BackupNodes& nodes,
     backup::FileWriter* writer,

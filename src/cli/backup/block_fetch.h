@@ -1,5 +1,5 @@
 #pragma once
-// Gets the blocks of a backup (piece_fetch.h), and verifies each block and its link.
+// Fetches the blocks of a backup (item_fetcher.h), and verifies each block and its parent hash.
 
 #include <cstdint>
 #include <functional>
@@ -13,22 +13,22 @@ namespace cairn::cli {
 
 class BlockFetch {
  public:
-  /// Gets the blocks of the file that `start` describes, or only those above `base` if that is not 0.
-  /// `id`: api::BackupCall::backup.
+  /// Fetches the blocks of the file that `start` describes, or only those above `base` if that is
+  /// not 0. `id` identifies the backup (api::BackupCall::backup).
   BlockFetch(client::Client* client, std::function<Micros()> now, std::vector<NodeId> nodes,
              const backup::Start& start, Slot base = 0, std::uint64_t id = 0);
   BlockFetch(const BlockFetch&) = delete;
   BlockFetch& operator=(const BlockFetch&) = delete;
 
-  /// The next block, which is valid until the next call. The errors are those of PieceFetch::Next, and
-  /// Usage if the block needs a newer program.
+  /// Returns the next block, which stays valid until the next call. Returns the errors of
+  /// ItemFetcher::Next, and kUsage if the block needs a newer release.
   [[nodiscard]] Result<const Block*> Next();
   [[nodiscard]] NodeId node() const { return pieces_.node(); }
 
  private:
   Status Take(Slot slot, std::string_view encoded);
 
-  std::optional<Hash> parent_;  // not known for the first block above a base
+  std::optional<Hash> parent_;  // unknown for the first block above a base
   BlockPtr block_;
   PieceFetch pieces_;
 };

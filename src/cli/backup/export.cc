@@ -19,7 +19,7 @@ class ExportLines {
   /// Without `all_leases`, only the leases of exported keys are printed.
   ExportLines(const Invocation& verb, bool all_leases) : verb_(verb), all_leases_(all_leases) {}
 
-  /// Prints the first line and the leases, unless that is done.
+  /// Prints the header line and the leases. Later calls do nothing.
   Status Begin(Revision revision) {
     if (std::exchange(begun_, true)) {
       return Status::Ok();
@@ -36,7 +36,7 @@ class ExportLines {
   Status Add(const api::Entry& entry) {
     if (entry.lease != 0 && !leases_.contains(entry.lease)) {
       CAIRN_RETURN_IF_ERROR(PrintLeases(entry.lease));
-      PrintLease(entry.lease, api::kMinLeaseSeconds);  // if it has ended since that revision
+      PrintLease(entry.lease, api::kMinLeaseSeconds);  // in case the lease has expired since
     }
     Print({{"key", text::BytesJson(entry.key)},
            {"value", text::BytesJson(entry.value)},
@@ -59,7 +59,7 @@ class ExportLines {
       Print({{"lease", text::ClientText(id)}, {"ttl", seconds}});
     }
   }
-  /// `id` 0: all.
+  /// Prints the lease `id`, or all leases if `id` is 0.
   Status PrintLeases(api::LeaseId id) {
     const client::OperationResult result = verb_.client->AskLease({.id = id});
     for (const api::LeaseState& lease : api::DecodeLeases(result.ok() ? result.value : "")) {

@@ -1,13 +1,13 @@
 #pragma once
-// `cairn export`: the keys of one revision and the leases, as JSON lines (docs/reference/backups.md).
+// `cairn export`: prints one revision's keys and leases as JSON lines (docs/reference/backups.md).
 
 #include "cli/invocation.h"
 #include "cli/verb.h"
 
 namespace cairn::cli {
 
-/// Prints the key or range in `words`, or all keys if it names none. Returns the exit code. Only a complete
-/// export has its last line.
+/// Prints the key or range in `args`, or all keys if there is none, and returns the exit code. The
+/// final "end" line is printed only if the export is complete.
 int RunExport(const Invocation& verb, const Words& words);
 
 }  // namespace cairn::cli

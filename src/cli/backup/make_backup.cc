@@ -26,7 +26,7 @@
 namespace cairn::cli {
 namespace {
 
-/// A backup with a base needs two heads, and more only if a node does not keep its base.
+/// A backup with a base needs two heads, and more only if a node prunes during the backup.
 constexpr Slot kMostBackupHeads = 5;
 
 struct MadeBackup {
@@ -34,7 +34,7 @@ struct MadeBackup {
   client::HeadMemory::Met head = {};
   BackupNodes nodes = {};
   bool first_use = false;
-  NodeId node = 0;  ///< Sent the last block.
+  NodeId node = 0;  ///< The node that sent the last block.
   std::uint64_t bytes = 0;
 };
 
@@ -53,8 +53,8 @@ Status NotContinued(const std::string& path) {
                            "a full backup, without --after");
 }
 
-/// Integrity if the head does not continue the file. Where it shows no older root, the links of the blocks
-/// must tell.
+/// Returns kIntegrity if `head` does not continue the previous backup. If the head does not prove
+/// that backup's root, CopyBlocks detects a mismatch by the parent hashes.
 Status CheckContinues(client::Client* client, const std::string& path, const backup::FileEnd& old,
                       const chain::Proven& head) {
   if (client->formed() != old.start.formed) {
@@ -69,13 +69,13 @@ Status CheckContinues(client::Client* client, const std::string& path, const bac
              : Status::Ok();
 }
 
-/// Gets the first head, which is compared with the one that the user remembers, and is remembered with its
+/// Fetches the first head, checks it against the user's stored head, and stores it with its
 /// recoveries.
 Result<client::HeadMemory::Met> MeetCluster(const Invocation& verb, client::ProofClient* proofs,
                                             system::Progress* progress) {
   Result<client::HeadMemory::Met> head = proofs->Head(0);
   if (head.status().code() == Code::kCompacted) {
-    // The signatures still vouch for the backup, and a job in cron must go on.
+    // The signatures still authenticate the backup, and a cron job must keep working.
     progress->Erase();
     *verb.streams.err << "note: " << head.status().message() << "\n";
     head = proofs->HeadSince(0, 0);
@@ -87,7 +87,7 @@ Result<client::HeadMemory::Met> MeetCluster(const Invocation& verb, client::Proo
   return head;
 }
 
-/// Lets the backup end with that head, and finds the nodes.
+/// Makes `head` the end of the backup, and surveys the nodes.
 Status EndBackupAt(client::Client* client, Result<client::HeadMemory::Met> head, MadeBackup* made) {
   CAIRN_RETURN_IF_ERROR(head.status());
   const chain::Head& signed_head = head->proven.head.head;
@@ -132,7 +132,7 @@ Result<MadeBackup> PlanBackup(const Invocation& verb, const BackupOrder& order,
         head.ok() ? CheckContinues(client, order.after, old.value(), head->proven) : head.status();
   }
   status = status.ok() ? EndBackupAt(client, std::move(head), &made) : status;
-  // Only a head that is newer than the first sight of a base is sure to cover the base's kPrune.
+  // Only a head fetched after a base was first seen is sure to cover that base's kPrune request.
   for (Slot seen = 0, heads = 1; status.ok() && made.nodes.base.slot > seen; ++heads) {
     seen = made.nodes.highest_base;
     status =
@@ -143,7 +143,7 @@ Result<MadeBackup> PlanBackup(const Invocation& verb, const BackupOrder& order,
   return status.ok() ? Result<MadeBackup>(std::move(made)) : status;
 }
 
-/// Writes the blocks and the kept heads.
+/// Writes the blocks and the stored heads.
 Status CopyBlocks(client::Client* client, const std::string& after, backup::FileWriter* writer,
                   system::Progress* progress, MadeBackup* made) {
   const backup::Start& start = made->start;
@@ -215,7 +215,7 @@ Status WriteToOutput(const Streams& streams, std::string_view bytes) {
                    "can't write to standard output; the disk may be full, or the pipe closed");
 }
 
-/// Pipes and sockets can't be synced.
+/// Syncs standard output. Ignores the errors of pipes and sockets, which can't be synced.
 Status SyncOutput(const Streams& streams) {
   return streams.out != &std::cout || ::fsync(STDOUT_FILENO) == 0 || errno == EINVAL ||
                  errno == EROFS

@@ -1,6 +1,7 @@
 #pragma once
-// `cairn backup FILE`: gets a signed head, and writes the base and the blocks up to it as a backup file
-// (formats/backup/format.h). Each block is verified before it is written, and the last one must be the head's.
+// `cairn backup FILE`: fetches a signed head, and writes the base and the blocks up to that head to
+// a backup file (formats/backup/format.h). Each block is verified before it is written, and the
+// last block must match the head.
 
 #include <string>
 
@@ -10,14 +11,14 @@
 namespace cairn::cli {
 
 struct BackupOrder {
-  std::string file = {};   ///< "-": standard output.
-  std::string after = {};  ///< The file or archive that this one continues; empty: a full backup.
+  std::string file = {};   ///< "-" means standard output.
+  std::string after = {};  ///< The backup or archive to continue; empty means a full backup.
   chain::Trusted trusted = {};
 };
 
-/// "slots 0 to 17". `base` is 0 if the backup has none.
+/// Returns text such as "slots 0 to 17". `base` is 0 if the backup has no base.
 [[nodiscard]] std::string SlotsOfBackup(Slot base, Slot first, Slot last);
-/// Returns the exit code.
+/// Writes the backup, prints a summary and returns the exit code.
 int MakeBackup(const Invocation& verb, const BackupOrder& order);
 
 }  // namespace cairn::cli

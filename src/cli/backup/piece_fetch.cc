@@ -11,14 +11,14 @@
 namespace cairn::cli {
 namespace {
 
-/// Calls for so many pieces from the front are open, or answered.
+/// The number of leading batches that are kept in flight or received.
 constexpr std::size_t kPiecesAhead = 8;
-/// Smaller pieces push answered ones back. This bounds the memory of all.
+/// Bounds memory use, because splitting batches pushes received ones out of the prefetch window.
 constexpr std::ptrdiff_t kMostHeldPieces = 16;
 constexpr Slot kFirstSpan = 16;
 constexpr Slot kLongestSpan = 1024;
-/// A node without a connection is left after the short time, and a silent one after the client's timeout.
 constexpr Micros kFetchSlice = 100'000;
+/// Applies to a node without a connection. A connected but silent node gets the client's timeout.
 constexpr Micros kUnconnectedTime = 500'000;
 
 }  // namespace
@@ -115,7 +115,7 @@ Status PieceFetch::Ask() {
 Status PieceFetch::Take(api::ClientReply reply) {
   const auto piece = std::ranges::find(pieces_, reply.id, &Piece::call);
   if (reply.id != 0 && (piece == pieces_.end() || !piece->items.empty())) {
-    return Status::Ok();  // to a call that was given up
+    return Status::Ok();  // a reply to an abandoned call
   }
   const Status sender = client_->link(node()).CheckSender(reply);
   Result<api::BackupPart> part =
@@ -132,7 +132,7 @@ Status PieceFetch::Take(api::ClientReply reply) {
   if (!items.ok() || count == 0 || count - 1 > piece->last - piece->first) {
     return Status::Integrity("it sent items that were not requested");
   }
-  // Three quarters of a reply leave room for items that are somewhat larger.
+  // Aim at three quarters of the reply limit, in case the next items are larger.
   span_ =
       std::clamp<Slot>(count * (kMaxCatchUpBytes / 4 * 3) / part->items.size(), 1, kLongestSpan);
   piece->items = std::move(part).value().items;

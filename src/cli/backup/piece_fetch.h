@@ -1,10 +1,10 @@
 #pragma once
-// Gets a range of numbered items from one node, in order: blocks, or pieces of a base. If the node fails, is
-// behind or sends a wrong item, the fetch goes on at the next one.
+// Fetches a range of numbered items in order: blocks, or chunks of a base. It reads from one node,
+// and fails over to the next if that node fails, lags or sends an invalid item.
 //
-// Several calls are open at a time, so that node, network and client work at once. A reply ends at a
-// size in bytes, and a call names numbers. So the range of a call follows from the size of the last items,
-// and what a reply leaves out is asked for again.
+// Several calls are in flight, so that node, network and client work in parallel. A call names a
+// range of items, but a reply is limited in bytes. The batch size is therefore estimated from the
+// size of recent items, and whatever a reply omits is requested again.
 
 #include <cstdint>
 #include <deque>
@@ -22,19 +22,19 @@ namespace cairn::cli {
 
 class PieceFetch {
  public:
-  /// Returns why the bytes are not the item of that number. Usage ends the fetch.
+  /// Returns an error if `item` is not the item with that number. kUsage aborts the fetch.
   using Check = std::function<Status(std::uint64_t number, std::string_view item)>;
 
-  /// Gets all items that `call` names. `nodes`: in the order in which they are asked; at least one.
+  /// Fetches the items that `call` names, trying `nodes` in order; `nodes` must not be empty.
   /// `client` is not owned, and `now` is its clock.
   PieceFetch(client::Client* client, std::function<Micros()> now, std::vector<NodeId> nodes,
              const api::BackupCall& call, Check check);
 
-  /// The next item, which is valid until the next call. Unavailable, with the reason of each node, if
-  /// none has sent it within the client's timeout; Integrity if one has sent a wrong item then.
-  /// Requires: the last item has not been returned.
+  /// Returns the next item, which stays valid until the next call. If no node delivers it within
+  /// the client's timeout, returns an error that lists each node's failure: kUnavailable, or
+  /// kIntegrity if a node sent an invalid item. Must not be called after the last item.
   [[nodiscard]] Result<std::string_view> Next();
-  /// The node that is asked now.
+  /// Returns the node that is currently used.
   [[nodiscard]] NodeId node() const { return nodes_.at(turn_ % nodes_.size()); }
 
  private:
@@ -42,14 +42,14 @@ class PieceFetch {
     Slot first = 0;
     Slot last = 0;
     std::optional<std::uint64_t> call = {};
-    std::string items = {};  // empty: the reply has not come
+    std::string items = {};  // empty until the reply arrives
   };
-  /// These return why the present node is of no use.
+  // An error from these four functions is a failure of the current node.
   Status TakeItem();
   Status AwaitPiece();
   Status Ask();
   Status Take(api::ClientReply reply);
-  /// Turns to the next node, and asks it for all that is missing.
+  /// Fails over to the next node, which will be asked for all remaining items.
   void Turn();
   [[nodiscard]] Status GiveUp() const;
 
@@ -57,14 +57,14 @@ class PieceFetch {
   std::function<Micros()> now_;
   std::vector<NodeId> nodes_;
   std::size_t turn_ = 0;
-  api::BackupCall rest_;  // for the items that have not been returned
+  api::BackupCall rest_;  // the items that have not been returned yet
   Check check_;
-  Slot span_;                 // items in a call
-  std::deque<Piece> pieces_;  // they cover the numbers behind those of `items_`
+  Slot span_;                 // items per call
+  std::deque<Piece> pieces_;  // the ranges that follow `items_`
   std::string items_;
-  std::string_view unread_;  // of items_
+  std::string_view unread_;  // a suffix of `items_`
   std::string_view item_;
-  std::map<NodeId, Status> reasons_;  // since the last item
+  std::map<NodeId, Status> reasons_;  // since the last item was returned
 };
 
 }  // namespace cairn::cli

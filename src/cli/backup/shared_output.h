@@ -1,5 +1,5 @@
 #pragma once
-// After `>FILE 2>&1`, a message on standard error would damage the backup or export in FILE.
+// Detects `>FILE 2>&1`, where a message on standard error would corrupt the backup or export.
 
 #include <sys/stat.h>
 #include <unistd.h>

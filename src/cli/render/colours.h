@@ -1,6 +1,5 @@
 #pragma once
-// A colour for each node, the same in all outputs, so that a reader sees at a glance which lines
-// belong to one node.
+// Assigns each node a colour that is the same in all outputs, so that its lines are easy to spot.
 
 #include <array>
 #include <string_view>
@@ -11,7 +10,7 @@ namespace cairn::cli {
 
 inline constexpr std::string_view kNoColour = "\033[m";
 
-/// The escape sequence before text of that node; kNoColour ends it.
+/// Returns the escape sequence that starts the node's colour; kNoColour ends it.
 [[nodiscard]] constexpr std::string_view ColourOf(NodeId node) {
   constexpr std::array<std::string_view, kMaxNodes> kColours = {"\033[32m", "\033[33m", "\033[36m",
                                                                 "\033[35m", "\033[34m", "\033[92m",

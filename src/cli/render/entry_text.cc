@@ -18,14 +18,14 @@ std::string ShownValue(bool to_terminal, const std::string& value) {
     const auto octet = static_cast<unsigned char>(c);
     return (octet < 0x20 && c != '\n' && c != '\t') || octet == 0x7f;
   };
-  // Among the characters of UTF-8 there are control characters from U+0080 to U+009F, too.
+  // The control characters U+0080 to U+009F start with the byte 0xc2 in UTF-8.
   const bool harmless = std::ranges::none_of(value, controls) && text::IsUtf8(value) &&
                         value.find('\xc2') == std::string::npos;
   return to_terminal && !harmless ? text::Quote(value, value.size()) : value;
 }
 
 std::string VersionText(const api::Entry& version, const std::string& author) {
-  // A version from the base has lost its block, and with that its time.
+  // A version that comes from the base has no block, and therefore no time.
   const std::string time = version.time == 0 ? "(time unknown)" : text::TimeText(version.time);
   return "revision " + std::to_string(version.revision) + "  slot " + std::to_string(version.slot) +
          "  " + time + (author.empty() ? "  " : "  " + author + "  ") +

@@ -1,5 +1,5 @@
 #pragma once
-// Entries of the store, as text for people.
+// Formats the entries of the key-value store for output.
 
 #include <string>
 
@@ -8,15 +8,15 @@
 
 namespace cairn::cli {
 
-/// One line: "key" = "value", or the key alone.
+/// Returns the line "key" = "value", or only the key.
 [[nodiscard]] std::string EntryText(const api::Entry& entry, bool with_value);
 
-/// One line of a key's history. `author`: empty if it is not known.
+/// Returns one line of a key's history. `author` is empty if unknown.
 [[nodiscard]] std::string VersionText(const api::Entry& version, const std::string& author);
-/// Fields: op key value slot revision created version lease time author.
+/// Returns the fields op, key, value, slot, revision, created, version, lease, time and author.
 [[nodiscard]] text::Json ChangeJson(const api::Entry& change, const std::string& author);
 
-/// A value as a person reads it: on a terminal, one with control characters is quoted.
+/// Returns the value, quoted if it goes to a terminal and may contain control characters.
 [[nodiscard]] std::string ShownValue(bool to_terminal, const std::string& value);
 
 }  // namespace cairn::cli

@@ -1,5 +1,5 @@
 #pragma once
-// The members of a cluster, as text for people and as JSON.
+// Formats the members of a cluster as text and as JSON.
 
 #include <string>
 #include <vector>
@@ -9,23 +9,23 @@
 
 namespace cairn::cli {
 
-/// "3 voters bear 1 failure", without a newline. Voters that do not count now are named.
+/// Returns text such as "3 voters tolerate 1 failure", without a newline. Names absent voters.
 [[nodiscard]] std::string BearsText(const client::Roll& roll);
-/// A line on the open change or the joining node; empty if there is neither.
+/// Returns a line on the open membership change or the joining node, or "" if there is neither.
 [[nodiscard]] std::string ChangeLine(const client::Roll& roll);
-/// What `member list` prints: a table, the open change, and the failures that the cluster bears.
+/// Returns the output of `member list`: a table, the open change and the fault tolerance.
 [[nodiscard]] std::string RollText(const client::Roll& roll);
-/// Fields: members open_change waits bears; all are null if no node has answered. A member has the fields
-/// of json::MemberJson, and connected decided behind speaks.
+/// Returns the fields members, open_change, waits and bears; all are null if no node answered. Each
+/// member has the fields of json::MemberJson, plus connected, decided, behind and speaks.
 [[nodiscard]] text::Json RollJson(const client::Roll& roll);
 
-/// Where the nodes' cluster files differ from the table. Nodes that say the same share a line.
+/// Lists where the nodes' cluster files differ from the member table, one line per difference.
 [[nodiscard]] std::string DifferenceLines(const std::vector<client::NodeReport>& reports);
-/// A line for each node that answers and is no member.
+/// Returns a line for each node that answers but is not a member.
 [[nodiscard]] std::string NonMemberLines(const std::vector<client::NodeReport>& others,
                                          const Members& table);
 
-/// A kMembers, as `chain` shows it.
+/// Formats a kMembers request for `cairn chain`.
 [[nodiscard]] std::string MembersRecordText(const MembersRecord& record);
 
 }  // namespace cairn::cli

@@ -31,7 +31,7 @@ std::string PolicyLine(const std::vector<client::NodeReport>& reports) {
   return line + "\n";
 }
 
-/// The nodes that name one checkpoint.
+/// The nodes that report the same checkpoint.
 struct CheckpointHolders {
   std::vector<NodeId> nodes = {};
   std::uint64_t bytes = 0;

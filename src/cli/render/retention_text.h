@@ -1,5 +1,5 @@
 #pragma once
-// The policy, the bases and the sizes of a cluster, as lines for people.
+// Formats a cluster's retention policy, bases and disk usage as text.
 
 #include <string>
 #include <vector>
@@ -8,19 +8,19 @@
 
 namespace cairn::cli {
 
-/// As the command that sets it: "retain 30d --drop-hashes".
+/// Returns the command that sets the policy, such as "retain 30d --drop-hashes".
 [[nodiscard]] std::string PolicyText(const RetentionPolicy& policy);
 
 /// Spells out the policy's period, as in "6 minutes". Requires: the policy has a period.
 [[nodiscard]] std::string PeriodText(const RetentionPolicy& policy);
 
-/// What `status` shows below its table: policy and size, each base, and the pending checkpoint.
+/// Returns the lines below the table of `cairn status`: policy, size, bases and pending checkpoint.
 [[nodiscard]] std::string RetentionLines(const std::vector<client::NodeReport>& reports);
 
-/// The result of a pruning, with a line for each node that keeps its blocks so far.
+/// Returns the result of `cairn prune`, with a line for each node that has not pruned yet.
 [[nodiscard]] std::string PrunedText(Slot base, const std::vector<client::Unpruned>& unpruned);
 
-/// A record of base/common/retention.h, as `chain` shows it.
+/// Formats a request of base/common/retention.h for `cairn chain`.
 [[nodiscard]] std::string RetentionRecordText(const Request& request);
 
 }  // namespace cairn::cli

@@ -17,7 +17,7 @@ Status WrongArguments(const StopVerb& verb) {
                                          : "write " + std::string(verb.name) + " " + arguments);
 }
 
-/// From a number of milliseconds, or from a duration.
+/// Parses a duration or a plain number of milliseconds.
 std::optional<std::uint64_t> FaultMillis(const std::string& word) {
   constexpr std::uint64_t kMost = std::numeric_limits<std::uint32_t>::max();
   const std::optional<Micros> time = text::ParseDuration(word);

@@ -1,6 +1,6 @@
 #pragma once
-// The words for the stops of a node (node/faults/stops.h). They are the same in a server's console, in a
-// client's console and after `cairn fault`.
+// Defines and parses the commands that inject faults into a node (node/faults/stops.h). The
+// server's console, the client's console and `cairn fault` share them.
 
 #include <span>
 #include <string>
@@ -14,20 +14,20 @@ namespace cairn::cli {
 
 struct StopVerb {
   const char* name;
-  const char* arguments;  ///< "MS [PEER]"; empty: none.
+  const char* arguments;  ///< Such as "MS [PEER]"; empty if there are none.
   const char* what;
-  /// The values of the first argument and their kinds. An empty value: there is no such argument,
-  /// or it is a number.
+  /// Maps each choice of the first argument to its fault. The choice is empty if the command takes
+  /// no argument, or a number.
   std::vector<std::pair<const char*, api::FaultCall::Kind>> kinds;
   bool has_ms = false;
-  bool has_peer = false;       ///< It may have one.
-  const char* word_help = "";  ///< For the help: one line for each word of `kinds`.
+  bool has_peer = false;       ///< Accepts an optional PEER argument.
+  const char* word_help = "";  ///< One line of help for each choice in `kinds`.
 };
 
 [[nodiscard]] std::span<const StopVerb> StopVerbs();
-/// Null if there is none; case is ignored.
+/// Returns the command with this name, ignoring case, or null if there is none.
 [[nodiscard]] const StopVerb* FindStop(const std::string& name);
-/// Usage, with the right form, if the arguments don't fit the verb.
+/// Returns kUsage, with the correct syntax in the message, if the arguments don't fit the command.
 [[nodiscard]] Result<api::FaultCall> ParseStop(const StopVerb& verb,
                                                const std::vector<std::string>& arguments);
 

@@ -1,5 +1,5 @@
 #pragma once
-// Text in columns.
+// Formats text in aligned columns.
 
 #include <string>
 #include <vector>
@@ -8,7 +8,7 @@ namespace cairn::cli {
 
 using TableRow = std::vector<std::string>;
 
-/// A line for each row; each column is as wide as its longest cell.
+/// Returns one line per row. Each column is as wide as its longest cell.
 [[nodiscard]] std::string TableText(const std::vector<TableRow>& rows);
 
 }  // namespace cairn::cli

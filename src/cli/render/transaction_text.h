@@ -1,5 +1,5 @@
 #pragma once
-// Transactions and their results as people read them.
+// Formats transactions and their results as text.
 
 #include <functional>
 #include <string>
@@ -8,20 +8,20 @@
 
 namespace cairn::cli {
 
-/// Visits the operations that ran, with what each has returned.
+/// Calls `visit` for each operation that ran, with its result.
 void VisitParts(
     const api::Transaction& transaction, const api::TxnResult& result,
     const std::function<void(const api::TxnOperation& operation, const api::TxnPart& part)>& visit);
-/// What one of them has returned: an entry a line, or a number.
+/// Formats the result of one operation: one line per entry, or a count.
 [[nodiscard]] std::string PartText(const api::TxnOperation& operation, const api::TxnPart& part);
-/// Whether it lacks something that was asked for, for want of room; and a sentence that says so.
+/// Returns true if a size limit has truncated the result. TruncationText explains that to the user.
 [[nodiscard]] bool IsCut(const api::TxnOperation& operation, const api::TxnPart& part);
 [[nodiscard]] std::string CutText(const api::TxnOperation& operation);
 
-/// What a key has, where a condition did not hold: `found` is the result of a get of it.
+/// Describes a key's current revision and value after a failed condition. `found` is a get of it.
 [[nodiscard]] std::string CurrentText(const std::string& key, const api::TxnPart& found);
 
-/// One line: if value("a") = "1" then put "a" = "2" else get "a".
+/// Returns one line, such as: if value("a") = "1" then put "a" = "2" else get "a".
 [[nodiscard]] std::string TransactionText(const api::Transaction& transaction);
 
 }  // namespace cairn::cli

@@ -32,7 +32,7 @@ Page ConsoleChannel::Exchange(Question question) {
 std::optional<ConsoleChannel::Question> ConsoleChannel::Take() {
   std::uint64_t count = 0;
   if (::read(fd_, &count, sizeof count) != sizeof count) {
-    return std::nullopt;  // there is no question
+    return std::nullopt;
   }
   const std::lock_guard lock(mutex_);
   return std::exchange(question_, std::nullopt);

@@ -1,7 +1,7 @@
 #pragma once
-// Connects the console's thread, which blocks on a terminal or a pipe, with the node's event loop,
-// which must not block. One line goes in, and pages of text come out. A file descriptor wakes the
-// loop, which never waits for a slow reader.
+// Connects the console thread, which blocks on a terminal or a pipe, with the node's event loop,
+// which must not block. The console sends a line and pulls the reply page by page, so the loop
+// never waits for a slow reader. A file descriptor wakes the loop.
 
 #include <condition_variable>
 #include <mutex>
@@ -10,11 +10,11 @@
 
 namespace cairn::cli {
 
-/// A part of an answer.
+/// One part of a reply.
 struct Page {
   std::string text;
-  bool more = false;   ///< Ask again for the next part.
-  bool leave = false;  ///< The console ends, and the node with it.
+  bool more = false;   ///< Another page follows.
+  bool leave = false;  ///< The console and the node must exit.
 };
 
 class ConsoleChannel {
@@ -24,20 +24,20 @@ class ConsoleChannel {
   ConsoleChannel(const ConsoleChannel&) = delete;
   ConsoleChannel& operator=(const ConsoleChannel&) = delete;
 
-  // The console's side.
-  /// Sends a line and blocks until the first page of the answer arrives.
+  // Called by the console thread.
+  /// Sends a line and blocks until the first page of the reply arrives.
   Page Ask(const std::string& line);
-  /// Returns the next page of the same answer. Requires: the last page had `more`.
+  /// Returns the next page of the same reply. Requires: the last page had `more`.
   Page Next();
 
-  // The loop's side.
-  /// Readable while a question waits.
+  // Called by the event loop.
+  /// Returns a descriptor that is readable while a request is pending.
   [[nodiscard]] int fd() const { return fd_; }
   struct Question {
     std::string line;
-    bool next = false;  ///< Asks for the next page of the last answer; `line` is empty.
+    bool next = false;  ///< Asks for the next page of the last reply; `line` is empty.
   };
-  /// The waiting question, if any; it must be answered.
+  /// Returns the pending request, if any. The console thread blocks until Reply is called.
   std::optional<Question> Take();
   void Answer(Page page);
 

@@ -13,7 +13,7 @@
 namespace cairn::cli {
 namespace {
 
-/// As RFC 3339 has it: "2024-05-01T12:00:00.000123Z".
+/// Returns text such as "2024-05-01T12:00:00.000123Z".
 std::string TimeOf(const spdlog::details::log_msg& message) {
   const auto micros =
       std::chrono::duration_cast<std::chrono::microseconds>(message.time.time_since_epoch());

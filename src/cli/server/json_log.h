@@ -11,16 +11,16 @@
 
 namespace cairn::cli {
 
-/// What the node knows at the moment.
+/// The node's current state, which is added to each JSON line.
 struct LogState {
-  std::atomic<std::uint64_t> round = 0;  ///< Of the ballot; 0: none.
+  std::atomic<std::uint64_t> round = 0;  ///< The ballot's round; 0 if there is no ballot.
   std::atomic<NodeId> ballot_node = 0;
-  std::atomic<Slot> slot = 0;  ///< The newest decided one.
+  std::atomic<Slot> slot = 0;  ///< The newest decided slot.
   std::atomic<NodeId> leader = 0;
 };
 
-/// Fields: time level node message ballot slot leader peer; those that are not known are left out.
-/// A message's `source.line` must hold system::LogPeer::current() of the thread that has logged it.
+/// Formats each message as one JSON object per line (see LogStyle::json), omitting unknown fields.
+/// A message's `source.line` must hold system::LogPeer::current() of the thread that logged it.
 class JsonFormatter final : public spdlog::formatter {
  public:
   /// `state` is not owned.

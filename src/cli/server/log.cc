@@ -37,7 +37,7 @@ LogState state;
 std::mutex drawn_mutex;
 std::string drawn;
 
-// Lines. They tell the page how a node came back.
+// The web page uses the recent lines to show how a node recovered.
 constexpr std::size_t kMostRecent = 200;
 std::mutex recent_mutex;
 std::list<door::LogLine> recent;
@@ -68,12 +68,12 @@ class Sink : public StandardError {
     set_color(spdlog::level::trace, ColourOf(id));
     struct stat file{};
     if (::fstat(STDERR_FILENO, &file) != 0 || !S_ISREG(file.st_mode)) {
-      patient_ = new PatientWriter;  // lives until the process ends, as its thread does
+      patient_ = new PatientWriter;  // Never freed, because its thread runs until exit.
     }
   }
 
   void log(const spdlog::details::log_msg& logged) override {
-    // Another thread may format the line, so the nodes travel in a field that cairn does not use otherwise.
+    // Another thread may format the line, so pass the peers in a field that is otherwise unused.
     spdlog::details::log_msg message = logged;
     message.source.line = static_cast<int>(system::LogPeer::current());
     const Emphasis emphasis =
@@ -121,12 +121,12 @@ class Sink : public StandardError {
   }
 
   const bool emphasizes_;
-  const bool filters_;  // false: the reader of the log chooses the lines
+  const bool filters_;  // If false, the log's reader filters the lines.
   const bool is_brief_;
-  PatientWriter* patient_ = nullptr;  // null: the log is a file, which never blocks
+  PatientWriter* patient_ = nullptr;  // Null if the log is a file, which never stalls.
 };
 
-/// The path of a descriptor's file; empty if it is not a file, or if the file has no path any more.
+/// Returns the path of the descriptor's file, or "" if it is not a regular file or was unlinked.
 std::string PathOf(int fd) {
   struct stat file{};
   if (::fstat(fd, &file) != 0 || !S_ISREG(file.st_mode) || file.st_nlink == 0) {
@@ -137,8 +137,8 @@ std::string PathOf(int fd) {
   return error ? std::string() : path.string();
 }
 
-/// Redirects the descriptor to the end of the file at `path`, which is created if necessary. False,
-/// with errno set, if that fails.
+/// Redirects `fd` to append to `path`, creating the file if necessary. Returns false and sets errno
+/// on failure.
 bool OpenAgain(int fd, const std::string& path) {
   struct stat before{};
   const mode_t mode = ::fstat(fd, &before) == 0 ? before.st_mode & 0777 : 0644;

@@ -1,8 +1,7 @@
 #pragma once
-// The log of a server: lines with date and time in UTC on standard error. On a terminal the lines
-// are drawn above the console's prompt and the typed text. If the log is a file that was moved
-// away, a new file can be opened. A terminal or pipe that does not read (Ctrl-S) blocks no thread
-// that logs: lines are queued, and dropped when there are too many.
+// The server's log, which goes to standard error with UTC timestamps. On a terminal, lines are
+// drawn above the console's prompt. A log file can be reopened after rotation. A stalled terminal
+// (Ctrl-S) or pipe does not block logging threads: lines are queued, and dropped on overflow.
 
 #include <array>
 #include <string>
@@ -18,53 +17,51 @@
 namespace cairn::cli {
 
 struct LogStyle {
-  /// Each line is a JSON object: time level node message, and what the node knew when it wrote the
-  /// line: ballot slot leader. `peer` is the other node that the line is about, if there is exactly one
-  /// (base/system/log_context.h).
+  /// Writes each line as a JSON object with time, level, node and message, and the node's current
+  /// ballot, slot and leader. `peer` is the other node that the line is about, if there is exactly
+  /// one (base/system/log_context.h).
   bool json = false;
-  std::string level = "trace";  ///< "trace", "info", "warning" or "error": this and all above.
-  bool verbose = false;         ///< A terminal shows the dim lines, too.
-  /// Writes all lines with their emphasis, also if the log is no terminal. The reader then calls TakeEmphasis.
+  std::string level = "trace";  ///< The minimum level: "trace", "info", "warning" or "error".
+  bool verbose = false;         ///< Shows dim lines on a terminal, too.
+  /// Writes all lines with their emphasis, even to a pipe. The reader must call TakeEmphasis.
   bool always_emphasizes = false;
 };
 
-/// From now on spdlog's default logger writes the log of this node.
+/// Makes this node's log spdlog's default logger.
 void BeginLog(NodeId id, const LogStyle& style = {});
 /// Removes the escape sequences of a line's emphasis, and returns that emphasis.
 system::Emphasis TakeEmphasis(std::string* line);
-/// Returns the escape sequence that begins the emphasis; empty for kNone.
+/// Returns the escape sequence that starts the emphasis, or "" for kNone.
 [[nodiscard]] std::string_view EscapeOf(system::Emphasis emphasis);
-/// Returns true if such a line belongs in a brief log, or else in a complete one.
+/// Returns whether a line with this emphasis appears in a brief or a complete log, respectively.
 [[nodiscard]] bool IsShown(system::Emphasis emphasis, bool is_brief);
-/// Returns the node whose label, such as "node 3", begins the line or follows its time; 0 if there is no label.
+/// Returns the node whose label, such as "node 3", starts the line or follows its time; else 0.
 [[nodiscard]] NodeId NodeOfLogLine(std::string_view line);
-/// Later lines carry this state in their JSON.
+/// Sets the ballot, slot and leader that later JSON lines report.
 void NoteState(const api::ReplicaStatus& status);
-/// Logs an event of a trace, with the event's time.
+/// Logs a trace event with the event's own timestamp.
 void LogTrace(const api::TraceEvent& event);
-/// Sets the console's editor, which draws on the same terminal as the log. It must outlive the
-/// process.
+/// Draws log lines above the editor's prompt if both use a terminal. `editor` must never be freed.
 void DrawLogBeside(terminal::LineEditor* editor);
-/// Returns the last line that was drawn there since the last call, without date and level; empty if
-/// there was none. Trace lines don't count.
+/// Returns the last line drawn above the prompt since the previous call, without time and level, or
+/// "" if there was none. Ignores trace lines.
 [[nodiscard]] std::string TakeDrawn();
 
-/// The last lines of the log after the line with this number, for the page. Any thread may call it.
+/// Returns the recent log lines with numbers above `after`, for the web page. Thread-safe.
 [[nodiscard]] std::vector<door::LogLine> RecentLog(std::uint64_t after);
 
-/// Standard output and standard error, if they are files.
+/// Reopens standard output and standard error after log rotation, if they are files.
 class LogFiles {
  public:
-  /// Remembers the current paths of the files.
+  /// Records the current paths of the files.
   LogFiles();
-  /// Opens the files again by their paths, as logrotate expects after it has moved them away, and
-  /// logs where the lines go from now on.
+  /// Reopens the files by their recorded paths, as logrotate expects, and logs the result.
   void Reopen() const;
 
  private:
   struct File {
     int fd;
-    std::string path;  // Empty: not a file, or a file without a path.
+    std::string path;  // Empty if `fd` is not a regular file, or was unlinked.
   };
   std::array<File, 2> files_;
 };

@@ -1,6 +1,6 @@
 #pragma once
-// Writes to a terminal or a pipe whose reader may stop reading. It does so in a thread of its own,
-// so that no other thread blocks.
+// Runs writes to a terminal or a pipe on a separate thread, so that a reader that stops reading
+// blocks no other thread.
 
 #include <condition_variable>
 #include <cstddef>
@@ -14,23 +14,23 @@ namespace cairn::cli {
 
 class PatientWriter {
  public:
-  /// Starts the thread, which runs until the process ends, because it can't be stopped while it
-  /// waits for the reader. So the object must live as long.
+  /// Starts the thread. The object must live until the process exits, because the thread can't be
+  /// stopped while it waits for the reader.
   PatientWriter();
 
-  /// `lost`: the number of calls that were dropped directly before this one.
+  /// `dropped` is the number of writes that were dropped directly before this one.
   using Call = std::function<void(std::uint64_t lost)>;
-  /// Queues `write`. With `await` this function returns when `write` is done. If the reader has
-  /// stopped reading, it waits for a moment only, and only once. If the queue is full, `write` is
-  /// dropped.
+  /// Queues `write`, or drops it if the queue is full. With `wait`, blocks until the queue is
+  /// empty, but for at most 100 ms. After such a timeout, no call blocks until the queue has
+  /// drained.
   void Write(Call write, bool await);
 
  private:
   std::mutex mutex_;
   std::condition_variable done_;
-  std::size_t waiting_ = 0;  // The queued calls, including the running one.
+  std::size_t waiting_ = 0;  // queued writes, including the running one
   bool stands_still_ = false;
-  std::uint64_t lost_ = 0;  // since the last one in the queue
+  std::uint64_t lost_ = 0;  // since the last queued write
   system::Worker worker_;
 };
 

@@ -45,7 +45,7 @@
 namespace cairn::cli {
 namespace {
 
-/// Tells the next run of this process that an injected fault has wiped the data directory.
+/// Signals to the restarted process that an injected fault has wiped the data directory.
 constexpr char kWipedVariable[] = "CAIRN_WIPED";
 
 int Complain(const Status& status) {
@@ -53,8 +53,8 @@ int Complain(const Status& status) {
   return ExitCode(status.code());
 }
 
-/// Makes signals readable from a descriptor, and blocks them in all threads that start later. So no
-/// signal, except those of a crash, ends a server without a line in its log.
+/// Delivers signals through a descriptor, and blocks them in all threads that start later, so that
+/// no catchable signal except a crash ends the server without a log line.
 class Signals {
  public:
   Signals() {
@@ -73,9 +73,9 @@ class Signals {
     fd_ = ::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
   }
 
-  /// Readable while a signal is pending.
+  /// Returns a descriptor that is readable while a signal is pending.
   [[nodiscard]] int fd() const { return fd_; }
-  /// Handles the pending signals. True if the server must stop.
+  /// Handles the pending signals. Returns true if the server must stop.
   [[nodiscard]] bool TakeStop() {
     signalfd_siginfo info{};
     while (::read(fd_, &info, sizeof info) == sizeof info) {
@@ -99,7 +99,7 @@ class Signals {
     }
     return false;
   }
-  /// Whether the cluster file must be read again, by a signal since the last call.
+  /// Returns true if TakeStop has seen a SIGHUP since the last call.
   [[nodiscard]] bool TakeReload() { return std::exchange(reload_, false); }
 
  private:
@@ -108,8 +108,7 @@ class Signals {
   LogFiles files_;
 };
 
-/// Shows a progress bar on a terminal if the work takes longer than a second. Without a terminal, it logs
-/// a line every five seconds.
+/// Shows a progress bar after the first second, or logs every five seconds if there is no terminal.
 class ProgressBar {
  public:
   void Show(Slot done, Slot all) {
@@ -142,10 +141,9 @@ class ProgressBar {
   Micros logged_ = began_;
 };
 
-/// Starts the console's thread. It may block on its terminal for ever, so nothing waits for its
-/// end.
+/// Starts the console thread. It is detached, because it may block on its terminal forever.
 void StartConsole(ConsoleChannel* channel, NodeId id) {
-  // Lives until the process ends, because the log is drawn together with it.
+  // Never freed, because the log draws through the editor until the process exits.
   auto* const editor =
       new terminal::LineEditor("server " + std::to_string(id) + "> ", Console::CommandNames());
   DrawLogBeside(editor);
@@ -169,7 +167,7 @@ void StartConsole(ConsoleChannel* channel, NodeId id) {
   }).detach();
 }
 
-/// Answers the console's question, if there is one. True if it was the command to leave.
+/// Handles the console's pending request, if any. Returns true if the command was to quit.
 bool AnswerConsole(ConsoleChannel* channel, Console* console) {
   const auto question = channel->Take();
   if (!question) {
@@ -187,9 +185,9 @@ bool AnswerConsole(ConsoleChannel* channel, Console* console) {
   return leave;
 }
 
-/// Handles signals while a node starts, even if the start is blocked. A start may end at any
-/// instruction, as by kill -9, without loss of data. It also feeds the watchdog: a start may salvage
-/// a ledger or wait for other nodes, and no limit on that time would be right.
+/// Handles signals on its own thread while the node starts. Exiting at once is safe, because
+/// startup tolerates kill -9 at any point. Also pings the watchdog: startup may salvage a ledger or
+/// wait for other nodes, so no time limit would be right.
 class SignalsDuringStart {
  public:
   SignalsDuringStart(Signals& signals, ServiceManager* manager) : over_(::eventfd(0, EFD_CLOEXEC)) {
@@ -219,7 +217,7 @@ class SignalsDuringStart {
   std::thread thread_;
 };
 
-/// Where `cairn dev` serves the page, if it has started this process.
+/// Returns the port of the web page of `cairn dev`, or 0 if that did not start this process.
 std::uint16_t DevPort() {
   const char* const port = std::getenv(kDevPort);
   return port == nullptr ? 0 : static_cast<std::uint16_t>(std::strtoul(port, nullptr, 10));
@@ -239,7 +237,7 @@ std::string DevListen() {
   return address == nullptr || DevPort() == 0 ? "" : address;
 }
 
-/// The cluster file, with the key and the address that the command gives its node.
+/// Loads the cluster file, and applies the node's --key and --listen.
 Result<config::Cluster> ClusterToServe(const ServerCommand& command) {
   const auto file = config::FindClusterFile(command.config);
   CAIRN_RETURN_IF_ERROR(file.status());
@@ -277,10 +275,10 @@ Status CheckUsersCanBeIdentified(const config::Cluster& cluster) {
       lookup.message(), cluster.path));
 }
 
-/// Restarts a node that waits to join when its cluster file has changed in a way that matters for joining.
+/// Restarts a node that waits to join when a relevant part of its cluster file changes.
 class JoinFileWatch {
  public:
-  /// None of the arguments is owned.
+  /// `args` must outlive this object.
   JoinFileWatch(const ServerCommand& command, const config::Cluster& cluster)
       : command_(command), used_(TextOf(cluster)), last_(used_) {}
 
@@ -328,7 +326,7 @@ Result<node::DurableState> StartUpAloud(const ServerCommand& command,
        [manager](const std::string& line) { manager->Waiting(line); }, [&watch] { watch.Poll(); }});
 }
 
-/// Who can change the cluster file can let anybody in.
+/// Anyone who can edit the cluster file can grant access to the cluster.
 void WarnOfWriters(const config::Cluster& cluster) {
   struct stat info{};
   if (cluster.has_keys() && ::stat(cluster.path.c_str(), &info) == 0 &&
@@ -339,7 +337,7 @@ void WarnOfWriters(const config::Cluster& cluster) {
   }
 }
 
-/// Says once at the start how the links are protected.
+/// Describes how the links are protected, for the startup log.
 std::string LinksText(const config::Cluster& cluster) {
   if (cluster.has_keys()) {
     return cluster.plain_links
@@ -400,9 +398,9 @@ void LogLostChain(const node::DurableState& durable, bool was_wiped) {
   }
 }
 
-/// Runs the node until it is told to stop or must restart.
+/// Runs the node until it is asked to stop or must restart.
 void Serve(node::Node* node, NodeId id, Signals& signals, ServiceManager* manager) {
-  // Lives until the process ends, because the console's thread may be waiting on it.
+  // Never freed, because the console thread may be waiting on it.
   auto* const channel = new ConsoleChannel;
   Console console(node);
   StartConsole(channel, id);
@@ -410,8 +408,8 @@ void Serve(node::Node* node, NodeId id, Signals& signals, ServiceManager* manage
     const bool called = node->RunOnce({signals.fd(), channel->fd()});
     manager->Serving([node] { return node->Report(); });
     leave = called && (signals.TakeStop() || AnswerConsole(channel, &console));
-    if (signals.TakeReload()) {                // perhaps told during the start
-      manager->Reloaded(node->Reload().ok());  // it logs what it did
+    if (signals.TakeReload()) {                // The SIGHUP may have arrived during startup.
+      manager->Reloaded(node->Reload().ok());  // Reload logs its own result.
     }
     for (const api::TraceEvent& event : node->trace().TakeForConsole()) {
       LogTrace(event);
@@ -432,7 +430,7 @@ void Serve(node::Node* node, NodeId id, Signals& signals, ServiceManager* manage
   start::RestartNow(why);
 }
 
-/// Runs the node until it has handed over and finished its calls. A second signal ends that.
+/// Runs the node until it has handed over and finished its calls, or a second stop signal arrives.
 void Depart(node::Node* node, Signals& signals) {
   node->Leave();
   for (bool hurry = false; !hurry && !node->HasLeft() && !node->must_restart();) {
@@ -510,10 +508,10 @@ int RunServer(const ServerCommand& command) {
   if (const auto& why = node.value()->must_restart()) {
     spdlog::warn("stopping; the next start handles this: {}", *why);
     terminal::RestoreTerminal();
-    ::_exit(0);  // The node has given up its data, so nothing may be written.
+    ::_exit(0);  // The node has abandoned its data, so nothing may be written.
   }
   {
-    // The ports close before the flush, so that no client waits at one that nobody serves.
+    // Close the ports before the flush, so that no client waits on a port that nobody serves.
     const std::unique_ptr<node::Node> closed = std::move(node).value();
   }
   spdlog::info("stops cleanly");

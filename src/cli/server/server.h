@@ -1,5 +1,5 @@
 #pragma once
-// `cairn server ID`: starts a node from the command line, and ends it cleanly.
+// `cairn server ID`: runs a node as a process, with its signals, console, log and clean shutdown.
 
 #include <string>
 
@@ -11,28 +11,28 @@ namespace cairn::cli {
 
 struct ServerCommand {
   NodeId id = 0;
-  std::string config;    ///< Empty: the file that config::FindClusterFile finds.
-  std::string data;      ///< Empty: nodeID next to the cluster file.
-  std::string key = {};  ///< The node's key file; empty: keys/nodeID.key next to the cluster file.
-  std::string trace = {};  ///< Kinds of events to log, as with `trace on`; empty: none.
+  std::string config;      ///< Defaults to the file that config::FindClusterFile finds.
+  std::string data;        ///< Defaults to nodeID next to the cluster file.
+  std::string key = {};    ///< The key file; defaults to keys/nodeID.key next to the cluster file.
+  std::string trace = {};  ///< The kinds of events to log, as with `trace on`; empty means none.
   LogStyle log = {};
-  std::string listen = {};  ///< The address of its ports; empty: its host in the cluster file.
-  ClusterVersion cluster_version = kFloorVersion;  ///< A lower one only causes a warning.
-  std::uint64_t checkpoint_bytes =
-      0;                     ///< The least bytes of blocks between checkpoints; 0: the default.
-  std::string archive = {};  ///< The folder for pruned blocks; empty: none.
+  std::string listen = {};  ///< The bind address; defaults to the host in the cluster file.
+  ClusterVersion cluster_version = kFloorVersion;  ///< A lower value only causes a warning.
+  /// The minimum bytes of blocks between checkpoints; 0 selects the default.
+  std::uint64_t checkpoint_bytes = 0;
+  std::string archive = {};  ///< The directory for pruned blocks; empty means none.
 };
 
-/// The variable by which `cairn dev` tells its nodes the port of its page.
+/// The environment variable in which `cairn dev` passes the port of its web page to its nodes.
 inline constexpr char kDevPort[] = "CAIRN_DEV_PORT";
-/// The variable by which it passes on its --listen, which applies to their HTTP and etcd ports.
+/// The variable in which `cairn dev` passes its --listen, for the nodes' HTTP and etcd ports.
 inline constexpr char kDevListen[] = "CAIRN_DEV_LISTEN";
-/// The variable by which `cairn crashtest` makes its node record the calls of clients from the start.
-/// Its value lists further etcd ports, with spaces between them.
+/// The variable with which `cairn crashtest` makes its node record client calls from the start. Its
+/// value is a space-separated list of additional etcd ports.
 inline constexpr char kCrashTestNode[] = "CAIRN_DEV_CRASHTEST";
 
-/// Serves until SIGTERM, SIGINT or the console's `e`. The end of standard input ends only the
-/// console. Returns the exit code; an error is printed as one sentence on standard error.
+/// Serves until SIGTERM, SIGINT or the console command `e`, and returns the exit code. The end of
+/// standard input closes only the console. Errors are printed on standard error.
 [[nodiscard]] int RunServer(const ServerCommand& command);
 
 }  // namespace cairn::cli

@@ -18,12 +18,12 @@
 namespace cairn::cli {
 namespace {
 
-// Pages are small, so that the loop soon returns to its messages.
+// Pages are small, so that the event loop is never blocked for long.
 constexpr std::size_t kBlocksAPage = 64;
 constexpr std::size_t kPageBytes = std::size_t{256} << 10;
 constexpr std::size_t kEntriesAPage = 512;
 
-/// Aliases of commands, each with the name in the list.
+/// Maps each alias to its command.
 constexpr std::array<std::pair<const char*, const char*>, 8> kOtherNames = {
     {{"quit", "e"},
      {"exit", "e"},
@@ -34,14 +34,14 @@ constexpr std::array<std::pair<const char*, const char*>, 8> kOtherNames = {
      {"state", "status"},
      {"crash", "failProcess"}}};
 
-/// Words of the client's console and of the command line, which people also type here.
+/// Client commands that users also type here by mistake.
 constexpr std::array kWordsOfClients = {"Operation", "put",    "get",  "del",
                                         "chain",     "verify", "bench"};
 
-/// The command's name in the list.
+/// Returns the command's name, with aliases resolved.
 std::string Known(const terminal::CommandLine& line) {
   if (line.Is("crash") && !line.arguments.empty()) {
-    return line.word;  // `crash` at a commit is a stop
+    return line.word;  // With arguments, `crash` is the fault command, not failProcess.
   }
   const auto* const other =
       std::ranges::find_if(kOtherNames, [&](const auto& pair) { return line.Is(pair.first); });
@@ -115,7 +115,7 @@ Page Console::Execute(const std::string& line) {
   }
   for (const Command& command : Commands()) {
     if (command_line.Is(command.name)) {
-      // failProcess(3) must not end another node than node 3.
+      // Reject arguments, so that failProcess(3) never kills a node other than node 3.
       if (std::string_view(command.form) == command.name && !command_line.arguments.empty()) {
         return Sentence(fmt::format("{} takes no arguments: it applies only to this node, node {}",
                                     command.name, node_->self()));

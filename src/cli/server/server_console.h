@@ -1,6 +1,6 @@
 #pragma once
-// The commands of a server's console, which run inside the node's event loop. The thread that reads
-// the lines is in server.cc.
+// Executes the commands of a server's console inside the node's event loop. The thread that reads
+// the input is in server.cc.
 
 #include <functional>
 #include <string>
@@ -18,12 +18,12 @@ class Console {
   /// `node` is not owned.
   explicit Console(node::Node* node) : node_(node) {}
 
-  /// Executes a line and returns the first page of its answer.
+  /// Executes a line and returns the first page of its reply.
   Page Execute(const std::string& line);
-  /// The next page of a long answer.
+  /// Returns the next page of the reply. Requires: the last page had `more`.
   Page NextPage();
 
-  /// For completion with TAB.
+  /// Returns the names for tab completion.
   [[nodiscard]] static std::vector<std::string> CommandNames();
 
  private:
@@ -62,7 +62,7 @@ class Console {
   Slot last_slot_ = 0;
   std::string next_key_;
   std::size_t entries_ = 0;
-  Revision first_revision_ = 0;  // of the first page
+  Revision first_revision_ = 0;  // the store's revision at the first page
 };
 
 }  // namespace cairn::cli

@@ -44,7 +44,7 @@ ServiceManager::ServiceManager() : reload_answer_(Variable("CAIRN_RELOAD_ANSWER"
   }
   const std::string_view whom = Variable("WATCHDOG_PID");
   if (whom.empty() || whom == std::to_string(::getpid())) {
-    // Three signs of life in the time after which systemd would end the process.
+    // Ping three times per watchdog timeout.
     watchdog_ = std::strtoull(std::string(Variable("WATCHDOG_USEC")).c_str(), nullptr, 10) / 3;
   }
 }
@@ -82,7 +82,7 @@ void ServiceManager::Reloaded(bool ok) const {
 }
 
 void ServiceManager::Waiting(const std::string& why) const {
-  // The reason quotes other nodes, and a newline would begin another assignment.
+  // The reason may quote other nodes, and a newline would start another assignment.
   (void)Send("STATUS=not ready: " + why.substr(0, why.find('\n')));
 }
 

@@ -1,7 +1,7 @@
 #pragma once
-// Tells systemd how the node is, by the protocol of sd_notify(3): datagrams of lines NAME=value to
-// the socket that $NOTIFY_SOCKET names. Without that variable nothing happens. systemd is told the
-// same as those who ask /readyz (api/readiness.h).
+// Reports the node's state to systemd by the sd_notify(3) protocol: datagrams of NAME=value lines,
+// sent to $NOTIFY_SOCKET. Nothing is sent if that variable is unset. Readiness means the same as
+// for /readyz (api/readiness.h).
 
 #include <functional>
 #include <string>
@@ -19,28 +19,28 @@ class ServiceManager {
   ServiceManager(const ServiceManager&) = delete;
   ServiceManager& operator=(const ServiceManager&) = delete;
 
-  /// Sends a sign of life if one is due. During the start another thread may call it, beside
-  /// Waiting.
+  /// Pings the watchdog if a ping is due. During startup, another thread may call this concurrently
+  /// with NotifyWaiting.
   void Alive();
-  /// How long the caller of Alive may wait, as poll(2) takes it: -1 if there is no watchdog.
+  /// Returns the poll(2) timeout between calls of PingWatchdog, or -1 if there is no watchdog.
   [[nodiscard]] int patience_ms() const;
-  /// The same from the node's loop, which also tells whether the node is ready. `report` is called
-  /// once a second at most.
+  /// Pings the watchdog and reports readiness, from the node's event loop. Calls `report` at most
+  /// once a second.
   void Serving(const std::function<api::StatusReport()>& report);
-  /// The start waits for other nodes or for a person.
+  /// Reports that startup is waiting for other nodes or for an operator.
   void Waiting(const std::string& why) const;
-  /// Answers a SIGHUP. The protocol can't say that a reload has failed, so the unit's ExecReload
-  /// waits for "ok" or "failed" in the file that $CAIRN_RELOAD_ANSWER names.
+  /// Reports the result of a SIGHUP. The protocol can't express a failed reload, so the unit's
+  /// ExecReload waits for "ok" or "failed" in the file that $CAIRN_RELOAD_ANSWER names.
   void Reloaded(bool ok) const;
   void Stopping() const { (void)Send("STOPPING=1"); }
 
  private:
-  /// False if the manager's queue is full, or if there is no manager.
+  /// Returns false if there is no service manager, or if its queue is full.
   [[nodiscard]] bool Send(const std::string& lines) const;
 
-  std::string reload_answer_;  // a path; empty: nobody waits for one
-  int socket_ = -1;            // -1: there is no service manager
-  Micros watchdog_ = 0;        // between two signs of life; 0: none are wanted
+  std::string reload_answer_;  // empty if nobody waits for the result
+  int socket_ = -1;            // -1 if there is no service manager
+  Micros watchdog_ = 0;        // 0 if there is no watchdog
   Micros alive_at_ = 0;
   Micros told_at_ = 0;
   bool ready_ = false;
