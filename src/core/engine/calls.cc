@@ -6,6 +6,8 @@
 namespace cairn::engine {
 namespace {
 
+constexpr Micros kHeldAnswerTimeout = 2 * kSecond;
+
 bool ReadsTheStore(const api::CallBody& call) {
   return std::holds_alternative<api::Read>(call) || std::holds_alternative<api::StaleRead>(call) ||
          std::holds_alternative<api::RangeCall>(call);
@@ -90,11 +92,24 @@ bool Calls::Answer(replica::LocalAnswer answer) {
   const OpenRequest& open = request.mapped();
   hooks_.answered(open, &answer.answer);
   if (open.awaits_apply && answer.answer.slot > env_->machine->applied()) {
-    held_.Hold(open.from, std::move(answer.answer), env_->clock->Now());
+    const Slot slot = answer.answer.slot;
+    held_.emplace(slot, HeldAnswer{open.from, std::move(answer.answer),
+                                   env_->clock->Now() + kHeldAnswerTimeout});
   } else {
     env_->clients->Reply(open.from, std::move(answer.answer));
   }
   return true;
+}
+
+void Calls::ReleaseHeld(Slot applied, Micros now) {
+  std::erase_if(held_, [&](const auto& entry) {
+    const auto& [slot, held] = entry;
+    const bool is_due = slot <= applied || now >= held.deadline;
+    if (is_due) {
+      env_->clients->Reply(held.to, held.answer);
+    }
+    return is_due;
+  });
 }
 
 void Calls::EndTurn() {
@@ -105,7 +120,7 @@ void Calls::EndTurn() {
   }
   if (!held_.empty()) {
     const bool is_disk_full = replica_->LeaderHint() != 0 && !replica_->Learns();
-    held_.Release(is_disk_full ? ~Slot{0} : env_->machine->applied(), now);
+    ReleaseHeld(is_disk_full ? ~Slot{0} : env_->machine->applied(), now);
   }
   reads_.Work(now);
   if (!env_->machine->paused()) {

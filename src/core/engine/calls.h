@@ -4,10 +4,10 @@
 // reply: ranges by Reads, watches by Watches, and calls about the node and its files by the host.
 
 #include <functional>
+#include <map>
 #include <unordered_map>
 #include <vector>
 
-#include "core/engine/held_writes.h"
 #include "core/engine/reads.h"
 #include "core/engine/request_kind.h"
 #include "core/engine/shares.h"
@@ -60,9 +60,19 @@ class Calls {
   [[nodiscard]] const IndexKeeper& index() const { return index_; }
 
  private:
+  /// An answer that waits until this node has applied its slot (InboundCall::awaits_apply). A
+  /// follower gets the leader's answer before it knows that the block is decided.
+  struct HeldAnswer {
+    ReturnAddress to;
+    api::Answer answer;
+    Micros deadline = 0;
+  };
+
   /// Records a request that the replica will answer, and returns its token.
   replica::Token Begin(const InboundCall& call, RequestKind kind);
   void BeginGet(InboundCall& call);
+  /// Sends the held answers of the slots up to `applied`, and those whose deadline has passed.
+  void ReleaseHeld(Slot applied, Micros now);
   std::size_t Serve(InboundCall& call, const TimeIsUp& time_is_up);
   std::size_t ServeStaleGet(const InboundCall& call);
 
@@ -71,8 +81,8 @@ class Calls {
   Hooks hooks_;
   replica::Token next_token_;
   std::unordered_map<replica::Token, OpenRequest> open_;
-  std::vector<InboundCall> paused_;  // These reads wait for the end of a half-applied block.
-  HeldWrites held_{env_->clients};
+  std::vector<InboundCall> paused_;       // These reads wait for the end of a half-applied block.
+  std::multimap<Slot, HeldAnswer> held_;  // Bounded by the ports' limits on open calls.
   RangeReplies replies_{env_};
   IndexKeeper index_{env_, &replies_};
   Reads reads_{env_, &replies_, &index_};

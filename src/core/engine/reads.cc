@@ -1,10 +1,10 @@
 #include "core/engine/reads.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "base/common/check.h"
-#include "core/engine/visible_range.h"
 #include "core/kv/range.h"
 #include "core/kv/readable.h"
 
@@ -21,6 +21,60 @@ constexpr std::size_t kMaxDeclined = 64;
 bool IsOneKey(const api::RangeCall& range) { return range.to == api::KeyAfter(range.from); }
 
 bool IsPage(const api::RangeCall& range) { return range.goes_on || range.counts_rest; }
+
+/// The piece of a range that a caller may see first. Only the range of a lease reaches beyond its prefixes.
+class VisibleRange {
+ public:
+  /// Requires: the call is a RangeCall, and outlives this object.
+  explicit VisibleRange(const InboundCall& call);
+
+  [[nodiscard]] const api::RangeCall& range() const { return piece_ ? *piece_ : whole_; }
+  /// Makes the part that ends this piece point to the next one.
+  [[nodiscard]] api::RangePart Continued(api::RangePart part) const;
+
+ private:
+  const api::RangeCall& whole_;
+  std::optional<api::RangeCall> piece_;
+  std::string rest_;  // where the next piece begins; empty: there is none
+};
+
+VisibleRange::VisibleRange(const InboundCall& call) : whole_(std::get<api::RangeCall>(call.body)) {
+  if (whole_.lease == 0 || call.caller == nullptr || whole_.view > api::View::kAt ||
+      api::Covers(*call.caller, whole_.from, whole_.to)) {
+    return;
+  }
+  piece_ = whole_;
+  piece_->from = piece_->to = "-";  // An empty range, unless a prefix meets the whole one.
+  std::string from = whole_.from;
+  bool found = false;
+  for (const std::string& prefix : call.caller->ReadablePrefixes()) {
+    std::string begin = std::max(from, prefix);
+    if (!begin.starts_with(prefix) || (!whole_.to.empty() && begin >= whole_.to)) {
+      continue;
+    }
+    if (found) {
+      rest_ = std::move(begin);
+      piece_->goes_on = whole_.goes_on || whole_.view == api::View::kPresent;
+      return;
+    }
+    found = true;
+    from = api::EndOfPrefix(prefix);
+    const bool is_last = from.empty() || (!whole_.to.empty() && whole_.to <= from);
+    piece_->from = std::move(begin);
+    piece_->to = is_last ? whole_.to : from;
+    if (is_last) {
+      return;
+    }
+  }
+}
+
+api::RangePart VisibleRange::Continued(api::RangePart part) const {
+  const std::uint64_t admitted = whole_.count_only ? part.count : part.entries.size();
+  if (part.next.empty() && (whole_.limit == 0 || admitted < whole_.limit || whole_.counts_rest)) {
+    part.next = rest_;
+  }
+  return part;
+}
 
 }  // namespace
 
