@@ -1,6 +1,6 @@
 #pragma once
-// A commit that runs on the ledger's thread while the node's loop goes on. The loop waits for this object as
-// it does for its ports, and so wakes up when the batch is durable.
+// Runs a commit on the ledger's thread while the event loop continues. The loop polls this object
+// like a network port, so it wakes up when the batch is durable.
 
 #include <atomic>
 #include <functional>
@@ -20,14 +20,14 @@ class BackgroundCommit final : public net::Port {
   BackgroundCommit(const BackgroundCommit&) = delete;
   BackgroundCommit& operator=(const BackgroundCommit&) = delete;
 
-  /// Starts the commit. `after_sync` runs on the ledger's thread, and counts as part of the commit.
-  /// Requires: write.only_appends, and Finish was called after the last Begin.
+  /// Starts the commit. `after_sync` runs on the ledger's thread and counts as part of the commit.
+  /// Requires: write.only_appends, and the previous commit was finished.
   void Begin(const replica::LedgerWrite& write, std::function<void()> after_sync);
-  /// Whether Finish would return at once.
+  /// Returns true if Finish would not block.
   [[nodiscard]] bool is_durable() const { return is_durable_; }
   /// Waits until the batch is durable, and returns how long the commit took.
   Micros Finish();
-  /// The monotonic time of the last Begin.
+  /// Returns the monotonic time of the last Begin.
   [[nodiscard]] Micros began() const { return began_; }
 
   [[nodiscard]] int descriptor() const override { return event_; }
@@ -41,7 +41,7 @@ class BackgroundCommit final : public net::Port {
   storage::Ledger* ledger_;
   const int event_;
   Micros began_ = 0;
-  Micros took_ = 0;  // The ledger's thread writes it.
+  Micros took_ = 0;  // Written by the ledger's thread.
   std::atomic<bool> is_durable_ = false;
 };
 

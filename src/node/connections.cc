@@ -7,13 +7,13 @@
 namespace cairn::node {
 namespace {
 
-// Descriptors that no client may take: 128 for an idle node of nine, 512 files of the three
-// databases (storage/files/rocks.cc), 128 strangers at the peer port (net/peers/visitors.h), and 32
-// for connections that are being refused.
+// Descriptors that clients can't take: 128 for an idle node in a cluster of nine, 512 for the files
+// of the three databases (storage/files/rocks.cc), 128 for unauthenticated connections to the peer
+// port (net/peers/visitors.h), and 32 for connections that are being refused.
 constexpr std::size_t kKeptDescriptors = 800;
-// Below a limit of about 900 the ports share so many. The databases then keep fewer tables open.
+// The ports get this many even if the file limit is below 864. RocksDB then keeps fewer files open.
 constexpr std::size_t kFewestForPorts = 64;
-// Memory bounds the connections, too.
+// These caps bound the memory that connections use.
 constexpr std::size_t kMostAtClientPort = 16 * 1024;
 constexpr std::size_t kMostAtHttpPort = 10 * 1024;
 
@@ -27,7 +27,7 @@ ConnectionLimits ShareDescriptors(const config::NodeAddress& address, std::size_
     return taken;
   };
   ConnectionLimits limits;
-  // Beside etcd_port, http_port mostly serves monitors and the page.
+  // If the node has an etcd_port, its http_port mostly serves monitoring and the web page.
   if (address.http_port != 0) {
     limits.http = take(address.etcd_port != 0 ? left / 8 : left / 5 * 3, kMostAtHttpPort);
   }

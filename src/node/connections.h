@@ -1,6 +1,6 @@
 #pragma once
-// How many connections each port of a node holds. Each takes a file descriptor, so the ports share
-// what the limit of open files leaves after the disk and the links to the other nodes.
+// Computes the connection limit of each client port. Every connection takes a file descriptor, so
+// the ports share the descriptors that the databases and the peer links don't need.
 
 #include <cstddef>
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace cairn::node {
 
-/// 0: the node does not have that port.
+/// A limit of 0 means that the node does not have the port.
 struct ConnectionLimits {
   std::size_t client = 0;
   std::size_t http = 0;
@@ -18,7 +18,7 @@ struct ConnectionLimits {
 
 [[nodiscard]] ConnectionLimits ShareDescriptors(const config::NodeAddress& address,
                                                 std::size_t file_limit);
-/// For the log: what the node holds, and whether a higher limit would allow more.
+/// Returns a log line with the limits, and whether a higher file limit would raise them.
 [[nodiscard]] std::string ConnectionsText(const config::NodeAddress& address,
                                           std::size_t file_limit);
 

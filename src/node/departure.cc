@@ -7,11 +7,11 @@
 namespace cairn::node {
 namespace {
 
-// From the beginning. The first covers a handover that fails, and the election that follows it.
+// Both timeouts start at Begin. The first allows for a failed handover and the election after it.
 constexpr Micros kHandedOverWithin = 900'000;
 constexpr Micros kDepartedWithin = 1'400'000;
-// The doors say when their replies have left. ZeroMQ does not say that of the messages to peers, and
-// drops them when it closes. Calls that are under way also get their refusal in this time.
+// The client ports report when their replies are sent, but ZeroMQ does not, and it drops unsent
+// peer messages on close. Calls that are still in transit also get their rejection in this time.
 constexpr Micros kForLastReplies = 50'000;
 
 }  // namespace

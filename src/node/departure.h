@@ -1,11 +1,9 @@
 #pragma once
-// The last moments of a node that was told to stop:
+// Shuts a node down gracefully. Timeouts ensure that the process exits within two seconds.
 //
-//   1 it is not ready any more, and hands over if it leads; it serves all calls meanwhile
-//   2 its doors send clients to the other nodes, and open calls end
-//   3 it stays for a moment, so that the last replies leave
-//
-// Each step has a bound, so that the process ends within two seconds.
+//   1. The node reports that it is not ready, and hands over if it leads. It still serves calls.
+//   2. Its ports redirect clients to other nodes, and the open calls finish.
+//   3. It waits briefly, so that the last replies are sent.
 
 #include <cstdint>
 
@@ -16,11 +14,11 @@ namespace cairn::node {
 
 class Departure {
  public:
-  /// Owns neither.
+  /// The pointers are not owned.
   Departure(replica::Replica* replica, Service* service) : replica_(replica), service_(service) {}
 
   void Begin(Micros now);
-  /// Call it after each turn.
+  /// Advances the shutdown. Call it after each turn.
   void Look(Micros now);
   [[nodiscard]] bool over() const { return step_ == Step::kOver; }
 
@@ -32,7 +30,7 @@ class Departure {
   Step step_ = Step::kStaying;
   bool led_ = false;
   Micros began_ = 0;
-  Micros busy_at_ = 0;  // when a call was last open
+  Micros busy_at_ = 0;  // When a call was last open.
 };
 
 }  // namespace cairn::node

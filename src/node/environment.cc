@@ -15,7 +15,7 @@ namespace cairn::node {
 namespace {
 
 constexpr char kIndexFolder[] = "versions";
-/// A node reads and verifies at least this many bytes of blocks in a microsecond.
+/// A lower bound of the speed at which a node reads and verifies blocks.
 constexpr std::size_t kVerifiedBytesPerMicro = 128;
 
 }  // namespace
@@ -44,8 +44,8 @@ std::string_view DiskStorage::EncodedBlock(Slot slot) {
   return last_read_.emplace_back(slot, std::move(encoded).value()).second;
 }
 
-// The cost depends on the size of the block and on whether it is cached, so it is measured. If the read fails,
-// the history finds a wrong checksum and reads the whole block, which reports the damage.
+// The cost depends on the block's size and on caching, so it is measured. If the read fails, the
+// caller sees a wrong checksum and reads the whole block, which reports the damage.
 std::size_t DiskStorage::ReadBlockBytes(Slot slot, std::size_t offset, std::span<char> bytes) {
   const Micros began = system::MonotonicNow();
   const BlockPtr recent = recent_(slot);
@@ -83,7 +83,7 @@ Result<kv::Table*> DiskStorage::OpenIndex() {
     }
     StopNow(Status::Integrity(handled.message));
   };
-  // The cache is small, because a row that is read is written again at once, and then is in the overlay.
+  // The cache is small, because a row that is read is rewritten at once and then is in the overlay.
   worker_.Post([this, on_damage, directory = durable_->directory.path()] {
     opened_ = storage::State::Open(directory, {.read_bytes = std::size_t{256} << 10,
                                                .is_scanned = true,

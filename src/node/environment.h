@@ -1,5 +1,5 @@
 #pragma once
-// The engine's clock and storage on a real machine (core/engine/environment.h).
+// Implements the engine's Clock and Storage (core/engine/environment.h) on a real machine.
 
 #include <deque>
 #include <functional>
@@ -24,7 +24,7 @@ class SystemClock final : public engine::Clock {
 
 class DiskStorage final : public engine::Storage {
  public:
-  /// `durable` is not owned. `recent` returns a decided block if it is in memory, and otherwise null.
+  /// `durable` is not owned. `recent` returns a decided block if it is in memory, or else null.
   DiskStorage(const DurableState* durable, std::function<BlockPtr(Slot)> recent)
       : durable_(durable), recent_(std::move(recent)) {}
 
@@ -42,22 +42,22 @@ class DiskStorage final : public engine::Storage {
     return (shrinker_ != nullptr && !shrinker_->is_deferred()) || worker_.IsBusy();
   }
 
-  /// Advances the shrinking of the index. Call it in each turn.
+  /// Advances the shrinking of the version index. Call it once per turn.
   void Poll();
   [[nodiscard]] int IndexLevelZeroTables() const { return index_ ? index_->LevelZeroTables() : 0; }
 
  private:
-  /// Returns the unverified bytes of a block, valid until the next call. They are empty after an error.
+  /// Returns the unverified bytes of a block, valid until the next call, or "" after an error.
   [[nodiscard]] std::string_view EncodedBlock(Slot slot);
 
   const DurableState* durable_;
   std::function<BlockPtr(Slot)> recent_;
-  // RocksDB reads a block only whole, and the next values probably lie in the same blocks.
+  // RocksDB can only read whole blocks, and the next values are probably in the same blocks.
   std::deque<std::pair<Slot, std::string>> last_read_;
   kv::Base base_;
   std::unique_ptr<storage::State> index_;
   std::unique_ptr<storage::StateEraser> shrinker_;
-  // An index that the engine does not use. It belongs to the worker while that is busy.
+  // An index that is being opened or deleted. Owned by worker_ while it is busy.
   std::optional<Result<std::unique_ptr<storage::State>>> opened_;
   system::Worker worker_;  // Opens and deletes the index.
 };

@@ -36,7 +36,7 @@ std::vector<replica::Outbound> HeadSigner::Work(const replica::Effects& effects)
   for (const replica::SignHead& wanted : effects.sign) {
     const std::optional<Hash> root = history.RootAt(wanted.size);
     if (!root) {
-      continue;  // the history is still being made: the node that wants a signature asks again
+      continue;  // The history is still being built. The requester will retry.
     }
     const chain::Head head{wanted.origin, wanted.size, *root};
     const replica::Cosigned cosigned{

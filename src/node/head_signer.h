@@ -1,5 +1,6 @@
 #pragma once
-// What a node does for proofs: it keeps the history of its chain, and signs heads of it.
+// Does a node's I/O for proofs: it appends applied blocks to the history tree, signs heads, and
+// stores the signed heads. It also logs problems with proofs.
 
 #include <cstddef>
 #include <deque>
@@ -15,34 +16,33 @@ namespace cairn::node {
 
 class HeadSigner {
  public:
-  /// Nothing is owned.
+  /// The pointers are not owned.
   HeadSigner(replica::Replica* replica, DurableState* memory)
       : replica_(replica), memory_(memory) {}
 
-  /// Adds the blocks that were applied, keeps and signs heads; returns the signatures for others.
+  /// Extends the history, stores and signs heads, and returns the signatures to send to peers.
   std::vector<replica::Outbound> Work(const replica::Effects& effects);
-  /// Logs the cluster key once it is known, and each fork of the history. Call it in each tick: it also
-  /// makes up for blocks that could not be read, and heads that could not be written or are damaged, and
-  /// deletes the signing key of a removed node.
+  /// Retries failed reads of blocks and writes of heads, repairs damaged head files, and deletes
+  /// the signing key of a removed node. Logs the cluster key, forks and lost proofs.
   void SayWhoIsTheCluster();
-  /// Adds what `cairn status` must show about proofs.
+  /// Adds the notes about proofs that `cairn status` shows.
   void ListNotes(api::StatusReport* report) const;
 
  private:
   void StoreAgain();
-  /// Checks some of the files of kept heads that the node found at its start.
+  /// Checks the next few of the head files that existed at startup.
   void CheckStoredHeads();
-  /// If the file is damaged, copies it to the quarantine, and rewrites or deletes it.
+  /// If the head's file is damaged, copies it to the quarantine, and rewrites or deletes it.
   [[nodiscard]] Status RepairStoredHead(Slot size);
 
   replica::Replica* replica_;
   DurableState* memory_;
-  std::string cluster_key_;                       // as logged
-  std::size_t forks_ = 0;                         // as logged
-  std::set<std::pair<NodeId, bool>> mismatches_;  // logged: the node, and whether it is outvoted
-  std::optional<api::LostProofs> lost_proofs_;    // as logged
-  bool long_proofs_ = false;                      // as logged
-  std::optional<std::deque<Slot>> unchecked_;     // sizes of stored heads; nothing: not listed yet
+  std::string cluster_key_;
+  std::size_t forks_ = 0;
+  std::set<std::pair<NodeId, bool>> mismatches_;  // Node, and whether it is outvoted.
+  std::optional<api::LostProofs> lost_proofs_;
+  bool long_proofs_ = false;
+  std::optional<std::deque<Slot>> unchecked_;  // Head sizes; nullopt until listed.
   std::vector<replica::HeadToKeep> unstored_;
   Micros store_at_ = 0;
   bool is_key_retired_ = false;

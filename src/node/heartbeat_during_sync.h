@@ -1,11 +1,11 @@
 #pragma once
-// Sends heartbeats while the node's loop waits for its disk, so that a slow sync does not make the
-// others take a leader for dead. When a commit takes longer than a moment, a separate thread
-// repeats the node's last heartbeats. Their content is durable, so R6 still holds. The
-// others recognize a repeated heartbeat, and decide how long they wait (core/paxos/election.h).
+// Sends heartbeats while the event loop is blocked on the disk, so that a slow sync does not make
+// the peers think that the leader is dead. A separate thread repeats the node's last heartbeats.
+// Their content is durable, so R6 still holds. The peers recognize a repeated heartbeat and decide
+// how long to wait (core/paxos/election.h).
 //
-// The loop and the thread never touch shared data at the same time: `beat` is called only between
-// Begin and End, under a lock that End waits for, while the loop does nothing but wait.
+// The loop and the thread never access shared data at the same time: `beat` is called only between
+// Begin and End, while the loop is blocked, and under a lock that End acquires.
 
 #include <condition_variable>
 #include <cstdint>
@@ -19,10 +19,9 @@ namespace cairn::node {
 
 class HeartbeatDuringSync {
  public:
-  /// The interval of the repeated heartbeats.
   static constexpr Micros kEvery = 40'000;
-  /// Whether a node repeats its heartbeats when it has waited so long for its disk. In the end it stops, like a
-  /// node that is down.
+  /// Returns true if a node that has waited this long for its disk should repeat its heartbeats.
+  /// After 15 s it stops, and so looks down to its peers.
   [[nodiscard]] static bool Repeats(Micros waited) {
     return waited >= 2 * kEvery && waited < 15 * kSecond;
   }
@@ -32,9 +31,9 @@ class HeartbeatDuringSync {
   HeartbeatDuringSync(const HeartbeatDuringSync&) = delete;
   HeartbeatDuringSync& operator=(const HeartbeatDuringSync&) = delete;
 
-  /// The loop is about to wait for the disk.
+  /// Call it before the loop blocks on the disk.
   void Begin();
-  /// The loop continues.
+  /// Call it when the loop continues.
   void End();
 
  private:
@@ -46,7 +45,7 @@ class HeartbeatDuringSync {
   bool leave_ = false;
   bool asleep_ = false;
   std::uint64_t syncs_ = 0;
-  Micros waiting_since_ = 0;  // 0: the loop does not wait
+  Micros waiting_since_ = 0;  // 0 while the loop is not blocked.
   std::thread thread_;
 };
 

@@ -23,7 +23,7 @@
 namespace cairn::node {
 namespace {
 
-/// See door::etcd::Facts::look_up. `host` is in lower case.
+/// Implements ports::etcd::Facts::look_up. `host` is in lower case.
 Result<Member> LookUpInFile(const std::string& path, const std::string& host,
                             std::uint16_t peer_port) {
   const Result<config::Cluster> file = config::LoadCluster(path);
@@ -61,7 +61,7 @@ door::etcd::Facts EtcdFactsOf(const config::Cluster& cluster, NodeId self,
     facts.progress_every = *cluster.etcd_progress_seconds * kSecond;
   }
   for (NodeId node = 1; node <= kMaxNodes; ++node) {
-    // A node that the file lacks is taken to be set up like this one.
+    // A node that is not in the file is assumed to use TLS if this node does.
     if (cluster.Find(cluster.Find(node) != nullptr ? node : self)->tls.any()) {
       facts.tls.insert(node);
     }

@@ -1,5 +1,5 @@
 #pragma once
-// How a node opens its doors for HTTP: its own, and that for clients of etcd.
+// Opens a node's HTTP port and etcd port, and builds their settings from the cluster file.
 
 #include <cstdint>
 #include <functional>
@@ -17,35 +17,35 @@
 
 namespace cairn::node {
 
-/// What the process around a node lends it.
+/// The options and callbacks that a node gets from its process, besides the cluster file.
 struct Surroundings {
-  /// The newest lines of the log, for the page (node/door/http/node_facts.h). Any thread may call it.
+  /// Returns the newest log lines, for the web page. Must be thread-safe.
   std::function<std::vector<door::LogLine>(std::uint64_t after)> log = [](std::uint64_t) {
     return std::vector<door::LogLine>();
   };
-  /// The node's state, a hundred times a second, for the fields of the log.
+  /// Gets the node's status in each tick, for the fields of log lines.
   std::function<void(const api::ReplicaStatus&)> changed = [](const api::ReplicaStatus&) {};
-  std::uint16_t dev_port = 0;   ///< Where `cairn dev` serves the page; 0: it does not run.
-  std::string dev_listen = {};  ///< Where `cairn dev --listen` opens the HTTP and etcd ports.
-  /// Set if `cairn crashtest` has started the node: its etcd ports besides that of the cluster file.
+  std::uint16_t dev_port = 0;   ///< The port of `cairn dev`'s web page, or 0.
+  std::string dev_listen = {};  ///< The host that `cairn dev --listen` gives the HTTP ports.
+  /// Set only under `cairn crashtest`: the etcd ports to open besides the cluster file's.
   std::optional<std::vector<std::uint16_t>> crash_test_ports = std::nullopt;
-  std::uint64_t checkpoint_bytes =
-      0;                     ///< The least bytes of blocks between checkpoints; 0: the default.
-  std::string archive = {};  ///< The folder for pruned blocks (checkpoints/archive.h); empty: none.
+  /// The minimum bytes of blocks between checkpoints; 0 means the default.
+  std::uint64_t checkpoint_bytes = 0;
+  std::string archive = {};  ///< The folder for pruned blocks, or empty.
 };
 
-/// What the cluster file says, without the functions. `self`: 0 for `cairn dev`.
+/// Fills in the fields that come from the cluster file. `self` is 0 for `cairn dev`.
 [[nodiscard]] door::HttpFacts FactsOf(const config::Cluster& cluster, NodeId self,
                                       std::uint16_t dev_port);
 
-/// `cluster`: the hash of the genesis block.
+/// `cluster` is the hash of the genesis block.
 [[nodiscard]] std::shared_ptr<EtcdMetrics> MakeEtcdMetrics(std::shared_ptr<const Metrics> own,
                                                            const Hash& cluster);
 
 [[nodiscard]] door::StartFacts StartFactsOf(const DurableState& memory);
 
-/// Returns all doors of the node as one: the given one, and those whose ports are in the cluster file.
-/// The result is a ClientFaults if the cluster allows faults.
+/// Opens the HTTP and etcd ports that the cluster file lists, and returns them combined with
+/// `native_port`. If the cluster allows faults, the result is a ClientFaults.
 [[nodiscard]] std::unique_ptr<door::Door> AddHttpDoors(
     std::unique_ptr<door::Door> door, const config::Cluster& cluster, NodeId self,
     const DurableState& memory, const door::StartFacts& start,

@@ -1,7 +1,7 @@
 #pragma once
-// The cluster key by which a node has joined (node/start/join.h). At that time it has only a peer's word for the
-// key. So the file `joined-key` in its directory keeps the key until the node's own chain shows it, also
-// across restarts. A directory without that file is never compared with any key.
+// Stores the cluster key with which a node has joined (node/start/join.h). While it joins, the node
+// has to trust a peer that the key belongs to the cluster. So the file `joined-key` keeps the key,
+// across restarts, until the node's own chain confirms it. Without the file nothing is checked.
 
 #include <string>
 
@@ -10,12 +10,12 @@
 
 namespace cairn::node {
 
-/// Both are durable.
+/// Durably write and delete the file.
 [[nodiscard]] Status NoteJoinedKey(const storage::DataDirectory& directory, const std::string& key);
 [[nodiscard]] Status ForgetJoinedKey(const storage::DataDirectory& directory);
 
-/// Forgets the noted key if it is that of the chain. Integrity, and nothing changes, if it is another one.
-/// No effect if no key is noted, or if `of_chain` is empty.
+/// Deletes the file if it contains `chain_key`. Returns kIntegrity and keeps the file if it
+/// contains another key. Does nothing if there is no file, or if `chain_key` is empty.
 [[nodiscard]] Status ConfirmJoinedKey(const storage::DataDirectory& directory,
                                       const std::string& of_chain);
 

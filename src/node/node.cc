@@ -25,11 +25,11 @@ namespace {
 constexpr Micros kTickEvery = 10'000;
 constexpr int kWaitMs = 10;
 constexpr int kShortWaitMs = 1;
-// However long this process was held up (a slow sync, a busy machine, SIGSTOP), the replica's clock
-// advances in a turn by no more than this and what the loop meant to wait: a node must not mistake its
-// own pause for silence of the others. No safety rule depends on the clock.
+// However long the process stalls (a slow sync, a busy machine, SIGSTOP), a turn advances the
+// replica's clock by at most this much plus the planned wait. Otherwise a node would mistake its
+// own pause for silence of its peers. No safety rule depends on the clock.
 constexpr Micros kLongestDelay = 50'000;
-// A turn takes all waiting messages before one commit; this limits it under a flood.
+// A turn handles all pending messages before it commits. This limit applies under a flood.
 constexpr int kMessagesATurn = 4096;
 constexpr int kTurnsInARow = 16;
 
@@ -42,7 +42,7 @@ Result<std::unique_ptr<Node>> Node::Open(const config::Cluster& cluster, NodeId 
   CAIRN_RETURN_IF_ERROR(peers.status());
   auto door = door::ClientDoor::Open(DoorOptions(cluster, memory->directory.identity()));
   CAIRN_RETURN_IF_ERROR(door.status());
-  // A node that knows its block 1 takes blocks and calls of no other cluster, even while it has no blocks.
+  // A node that knows its block 1 rejects other clusters' blocks and calls, even without blocks.
   if (const Hash known = memory->directory.identity().formed.value_or(Hash{}); !known.IsZero()) {
     peers.value()->SetFormed(known);
     door.value()->SetFormed(known);
@@ -92,7 +92,7 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
   }
   driver_.stops().OnCrash([this](const char* when) { service_.DeliverLastTrace(when); });
   settings_.FollowMembers();
-  key_checked_ = !memory->recovered.heads.origin.empty();  // by Open
+  key_checked_ = !memory->recovered.heads.origin.empty();  // Open has checked the key.
   memory->recovered.blocks.clear();
   peers_->SetEra(replica_.fencing().era());
   LearnIdentity();
@@ -162,7 +162,7 @@ bool Node::RunOnce(const std::vector<int>& fds) {
   if (driver_.stops().paused()) {
     return ListenOnly(fds);
   }
-  const Micros began = system::ThreadTime();  // does not advance while the loop waits
+  const Micros began = system::ThreadTime();  // Does not advance while the loop waits.
   const std::array<net::Port*, 3> ports = {peers_.get(), door_.get(), driver_.commit_port()};
   const int wait = WaitMs();
   const bool called = net::WaitFor(ports, wait, fds);
@@ -171,21 +171,21 @@ bool Node::RunOnce(const std::vector<int>& fds) {
   last_turn_ = now;
   replica_.Advance(replica_now_, system::WallNow());
   TakeMessages(began);
-  // A tick hands waiting requests to a new leader.
+  // Tick at once for a new leader, because a tick forwards the waiting requests to it.
   const NodeId leader = replica_.LeaderHint();
   if (std::exchange(ticked_leader_, leader) != leader || replica_now_ - last_tick_ >= kTickEvery) {
     Tick();
     if (must_restart()) {
-      return called;  // the memory was given up: write and send nothing on its behalf
+      return called;  // The data on disk is no longer trusted, so write and send nothing.
     }
   }
-  // After a slow sync the next heartbeats come first, or the others would see no progress.
+  // The time limits let the next heartbeats go out after a slow sync, so that peers see progress.
   int turns = 0;
   do {
     driver_.Turn();
     if (has_new_base()) {
       monitors_.storage().OnNewBase();
-      return called;  // The state may name blocks that are gone now, so nothing may read it.
+      return called;  // The state may refer to pruned blocks, so nothing may read it.
     }
     if (const auto& reason = replica_.exit_reason();
         reason && reason->kind == replica::ExitReason::Kind::kWrongState) {
@@ -246,12 +246,12 @@ bool Node::ListenOnly(const std::vector<int>& fds) {
 
 void Node::TakeMessages(Micros began) {
   const Micros since = system::MonotonicNow();
-  // A message may have several megabytes, so the time is checked after each. The monotonic clock
-  // comes first, because reading it costs no system call.
+  // A message may have several megabytes, so the time is checked after each one. The monotonic
+  // clock is read first, because it needs no system call.
   const auto time_is_up = [&](Micros share) {
     return system::MonotonicNow() - since > share && system::ThreadTime() - began > share;
   };
-  std::size_t bytes = 0;  // may be blocks, which this turn must write and apply
+  std::size_t bytes = 0;  // Limited, because this turn must write and apply any blocks.
   for (int i = 0; i < kMessagesATurn && bytes < kMaxBlockBytes && !time_is_up(engine::kPeersTime);
        ++i) {
     const auto message = peers_->Next();
@@ -281,7 +281,7 @@ void Node::LearnIdentity() {
     block_1 = read.value()->hash;
   }
   if (!block_1) {
-    return;  // The block is lost; the other nodes will send it.
+    return;  // The block is lost. The peers will send it again.
   }
   if (Status noted = memory_->directory.NoteFormed(*block_1); !noted.ok()) {
     StopNow(noted);

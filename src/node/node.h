@@ -1,7 +1,6 @@
 #pragma once
-// A running node: the event loop that passes messages, time and commands to the replica and lets
-// the driver carry out what the replica wants. It runs in one thread and decides nothing about
-// agreement.
+// The event loop of a running node. It passes messages, time and client calls to the replica, and
+// has the Driver carry out the replica's effects. It is single-threaded and has no consensus logic.
 
 #include <functional>
 #include <memory>
@@ -32,40 +31,41 @@ namespace cairn::node {
 
 class Node {
  public:
-  /// Binds the ports. Errors: those of ConfirmJoinedKey, PeerNetwork::Open and ClientDoor::Open. If the
-  /// port for HTTP is taken, the node works without it. `memory` must outlive the node.
+  /// Binds the ports. Returns the errors of ConfirmJoinedKey, PeerNetwork::Open and
+  /// NativePort::Open. If the HTTP port is in use, the node runs without it. `durable` must outlive
+  /// the node.
   static Result<std::unique_ptr<Node>> Open(const config::Cluster& cluster, NodeId self,
                                             DurableState* memory,
                                             const Surroundings& surroundings = {});
 
-  /// Runs one turn of the loop: waits (100 ms at most) for messages or for a byte on one of `fds`,
-  /// takes all that wait, and commits their effects in one batch. Returns whether one of `fds` is readable.
+  /// Runs one turn: waits up to 100 ms for messages or for input on `fds`, handles the pending
+  /// messages, and commits their effects in one batch. Returns true if one of `fds` is readable.
   bool RunOnce(const std::vector<int>& fds);
-  /// Set once the node can't go on in this process: a sentence that says why. RunOnce then does
-  /// nothing more; the next start knows what to do (restart.h).
+  /// Returns the reason if the process must restart (node/start/restart.h). RunOnce then does
+  /// nothing, and the next start handles the problem.
   [[nodiscard]] const std::optional<std::string>& must_restart() const {
     return monitors_.storage().must_restart();
   }
   /// Returns true if an injected fault has wiped the data directory.
   [[nodiscard]] bool is_wiped() const { return driver_.stops().wipe(); }
-  /// Why the replica has stopped, if it has.
+  /// Returns why the replica has stopped, if it has.
   [[nodiscard]] const auto& exit_reason() const { return replica_.exit_reason(); }
-  /// Whether the reason for that is a new base, and no damage.
+  /// Returns true if the replica has stopped to install a new base, and not because of damage.
   [[nodiscard]] bool has_new_base() const {
     const auto& reason = replica_.exit_reason();
     return reason && reason->kind == replica::ExitReason::Kind::kInstalled;
   }
 
-  /// Gives the watchers of the trace the last events. Requires: must_restart().
+  /// Delivers the last events to the clients of the trace. Requires: restart_reason() is set.
   void EndTrace() { service_.DeliverLastTrace(is_wiped() ? "wipe" : "restart"); }
 
-  /// Begins to stop (departure.h). Call RunOnce until HasLeft.
+  /// Starts a graceful shutdown. Keep calling RunOnce until IsShutdownDone.
   void Leave() { departure_.Begin(system::MonotonicNow()); }
   [[nodiscard]] bool HasLeft() const { return departure_.over() || driver_.stops().paused(); }
 
-  /// Reads the other nodes, the keys, the clients, their rights and the certificate again. A client that is no
-  /// longer in it is cut off at once. Returns a sentence that says what was done, which is also logged.
-  /// Usage, and all the old ones stay, if a file is wrong or has changed in more than that.
+  /// Rereads the peers, keys, clients, permissions and TLS files, and logs and returns a summary. A
+  /// client that is no longer listed is disconnected at once. Returns kUsage and keeps the old
+  /// settings if a file is invalid or has a change that needs a restart.
   Result<api::FaultDone> Reload() { return settings_.Reload(); }
 
   // For the console and for client calls.
@@ -89,38 +89,37 @@ class Node {
   void OnCommit(const replica::LedgerWrite& write, Micros took);
   std::vector<replica::Outbound> OnFileEffects(replica::Effects* effects);
 
-  /// `began`: the turn, by the thread's clock.
+  /// `began` is the thread's CPU time at the start of the turn.
   void TakeMessages(Micros began);
-  /// How long the loop may wait for events, in milliseconds.
+  /// Returns how long the loop may wait for events, in milliseconds.
   [[nodiscard]] int WaitMs() const;
-  /// Replaces a turn while the node is paused.
   bool ListenOnly(const std::vector<int>& fds);
-  /// Runs the replica's timers, and polls the parts of the node.
+  /// Runs the replica's timers and polls the node's components.
   void Tick();
-  /// Once block 1 is durably known as decided, its hash identifies this cluster, on the wire and in
-  /// the data directory. From then on the directory is that of a member.
+  /// Once block 1 is durably decided, records its hash as the cluster's identity, for the network
+  /// and in the data directory. This marks the directory as a member's.
   void LearnIdentity();
-  /// Ends the process if the chain shows another cluster key than the node has joined by.
+  /// Exits the process if the chain's cluster key differs from the key that the node joined with.
   void CheckClusterKey();
-  /// Once a tick: updates the metrics.
+  /// Counts elections in each tick, and updates the other metrics once a second.
   void Measure(const api::ReplicaStatus& status);
   void AddNotes(api::StatusReport* report) const;
 
   NodeId self_;
   DurableState* memory_;
-  std::shared_ptr<Metrics> metrics_;  // also that of the threads which render them
+  std::shared_ptr<Metrics> metrics_;  // Shared with the threads that render them.
   std::shared_ptr<EtcdMetrics> of_etcd_;
   Micros measured_at_ = 0;
   std::unique_ptr<net::PeerNetwork> peers_;
   std::unique_ptr<door::Door> door_;
-  Micros last_turn_;      // by the machine's clock
-  Micros replica_now_;    // by the replica's clock, which skips time when this process was held up
-  Micros last_tick_ = 0;  // by the replica's clock
+  Micros last_turn_;      // On the monotonic clock.
+  Micros replica_now_;    // The replica's clock, which skips stalls of this process.
+  Micros last_tick_ = 0;  // On the replica's clock.
   const Micros began_ = last_turn_;
   replica::Replica replica_;
   Trace trace_;
-  std::optional<Hash> formed_;  // the hash of block 1, once it is decided
-  Slot dismissed_at_ = 0;       // the slot of its removal, by the last notice of a member
+  std::optional<Hash> formed_;  // The hash of block 1, once it is decided.
+  Slot dismissed_at_ = 0;       // From the last removal notice that a member sent.
   bool key_checked_ = false;
   Settings settings_;
   Monitors monitors_;
@@ -131,8 +130,8 @@ class Node {
   FaultCommands faults_{self_, &settings_, peers_.get(), &driver_.stops(), &trace_};
   EventLog events_;
   Departure departure_{&replica_, &service_};
-  NodeId ticked_leader_ = 0;  // the leader at the last tick
-  Micros longest_turn_ = 0;   // in processor time
+  NodeId ticked_leader_ = 0;
+  Micros longest_turn_ = 0;  // In CPU time.
 };
 
 }  // namespace cairn::node

@@ -1,4 +1,4 @@
-// The part of Node that collects the status report and the metrics from all other parts.
+// The methods of Node that collect the status report and the metrics from its components.
 
 #include <fmt/format.h>
 
@@ -11,7 +11,7 @@ namespace cairn::node {
 namespace {
 
 constexpr Micros kLongTurn = 20'000;
-/// The history adds this many blocks too quickly to deserve a note.
+/// The history catches up on this many blocks too quickly to deserve a note.
 constexpr Slot kShortWork = 10'000;
 /// Prometheus scrapes every few seconds at most.
 constexpr Micros kMeasureEvery = kSecond;
@@ -28,14 +28,15 @@ api::StatusReport Node::Report() const {
   report.cluster_key = replica_.heads().origin();
   report.signers = machine().signers().signers;
   report.members = replica_.ReportMembers();
-  // The members send their notice only once the change is done, and no longer the block that says so.
+  // Members send the removal notice only after the change is done, and they no longer send a
+  // removed node the block that completes the change.
   if (dismissed_at_ != 0 && dismissed_at_ == report.replica.removed) {
     report.members.table.open = false;
     report.members.waits.clear();
   }
   settings_.Describe(&report);
   for (const Member& peer : replica_.contacts().peers) {
-    // A node without a vote also dials nodes of its file that are no members.
+    // A node without a vote also dials non-members from its file. Omit those unless heard.
     if (replica_.members().Find(peer.id) != nullptr || replica_.Hears(peer.id)) {
       report.links.push_back({peer.id, peers_->IsCut(peer.id)
                                            ? api::LinkState::kCut
@@ -50,7 +51,7 @@ api::StatusReport Node::Report() const {
   checkpointer_.Describe(&report);
   monitors_.storage().state().Describe(&report);
   if (driver_.stops().paused()) {
-    // What the node knew when it was paused no longer describes the cluster.
+    // What the node knew before the pause may be out of date.
     report.replica.role = api::NodeRole::kPaused;
     report.replica.quorum = false;
     report.replica.leader = 0;

@@ -13,7 +13,7 @@ namespace {
 
 using MaybeKey = std::optional<keys::PublicKey>;
 
-// The printed file has the cluster key. A file that is edited by hand may lack it.
+// The printed file contains the cluster key, which a file edited by hand may lack.
 constexpr std::string_view kRenewFile =
     "replace the file by what `cairn member list --toml` prints, and run `cairn keys reload`";
 
@@ -23,7 +23,7 @@ MaybeKey UnlessRetired(const Members& members, const MaybeKey& key) {
   return key && members.IsRetired(key->bytes) ? std::nullopt : key;
 }
 
-/// The contact, with the address and key that come first for a node with this file.
+/// Returns the contact, or the file's entry for it if that has priority.
 Member EntryInUse(const Members& members, const Member& contact, const config::Cluster& file) {
   const config::NodeAddress* const own = config::OverridingEntry(members, contact.id, file);
   return own != nullptr ? config::MemberOf(*own) : contact;
@@ -38,7 +38,7 @@ std::vector<net::FormerPeer> FormerPeersOf(const Members& members, const config:
     }
     MaybeKey key = LinkKeyOf(was);
     if (const config::NodeAddress* listed = file.Find(was.id); !key && listed != nullptr) {
-      key = listed->key;  // The cluster got its keys after that node's entry.
+      key = listed->key;  // The cluster got its keys after this entry was written.
     }
     const bool is_refused = members.RemovalOf(was.id, was.incarnation) != nullptr;
     peers.push_back({.address = {was.id, was.address.host, was.address.peer_port, key},
@@ -64,7 +64,7 @@ std::string PlaceText(const MemberAddress& address) {
 void CompareEntry(const Members& members, const Member& member, const Member& listed, NodeId self,
                   std::vector<std::string>* sentences) {
   const NodeId id = member.id;
-  // Only a node's own entry is known to be true. An update from a stale file would undo a move.
+  // Only a node's own entry is known to be correct. An update from a stale file would undo a move.
   const std::string advice =
       id == self ? fmt::format("`cairn member update {}` with its file records that", id)
                  : fmt::format("if the file is out of date, {}", kRenewFile);
@@ -127,7 +127,7 @@ PeerPlan PlanPeers(const replica::Contacts& contacts, const config::Cluster& fil
     return retires ? UnlessRetired(members, key) : key;
   };
   PeerPlan plan;
-  // These come last, so that a key of the table speaks for the node that the table names.
+  // These go last, so that a key in the table always identifies the node that the table gives it.
   std::vector<net::PeerAddress> of_the_file;
   for (const Member& contact : contacts.peers) {
     const Member peer = EntryInUse(members, contact, file);

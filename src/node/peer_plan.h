@@ -1,8 +1,10 @@
 #pragma once
-// Joins the chain's table of members with a node's cluster file (M5): whom the node dials, whose keys it
-// admits, and where the two differ. The table comes first. The file adds its addresses, so that a cluster
-// can move while it is down, and its keys, unless the table has retired them. For a member that no command
-// has added or updated, only the file counts (config::OverridingEntry). An undecided update comes last.
+// Merges the chain's table of members with the node's cluster file (rule M5), to decide which
+// addresses the node dials and which keys it accepts, and to report where the two differ.
+//
+// The table has priority. The file adds its addresses, so that a cluster can move while it is down,
+// and its keys, unless the table has retired them. For a member that no command has added or
+// updated, only the file counts (config::OverridingEntry). An undecided update has lowest priority.
 
 #include <map>
 #include <string>
@@ -20,28 +22,29 @@ struct PeerPlan {
   std::vector<net::FormerPeer> former = {};
 };
 
-/// Whether the table names this life of the node as a voter, as a learner, or as removed. If not, the node
-/// catches up, and the table may be one of the past.
+/// Returns true if the table lists this incarnation as a voter or as removed, or the node as a
+/// learner. Otherwise the node is still catching up, and the table may be out of date.
 [[nodiscard]] bool HasItsPlace(const Members& members, NodeId self, Incarnation incarnation);
 
-/// The file's nodes that are no contacts are admitted and not dialled: the table may not name them yet.
-/// Without HasItsPlace no key counts as retired, because a later table may name it again.
+/// Nodes that are in the file but not in `contacts` are accepted but not dialed, because the table
+/// may not list them yet. Unless IsListedInTable, no key counts as retired, because a later table
+/// may list it again.
 [[nodiscard]] PeerPlan PlanPeers(const replica::Contacts& contacts, const config::Cluster& file,
                                  NodeId self, Incarnation incarnation);
 
-/// The keys with which nodes may connect as clients.
+/// Returns the keys with which nodes may connect as clients.
 [[nodiscard]] std::map<keys::PublicKey, NodeId> NodeKeysOf(const Members& members,
                                                            const config::Cluster& file);
 
-/// Whether an empty directory with this file would get another genesis block than the cluster's.
+/// Returns true if an empty directory with this file would get a different genesis block.
 [[nodiscard]] bool PreventsRejoining(const Members& members, const config::Cluster& file);
 
-/// Returns kUsage if the file has no cluster key and names only a minority of the voters. After a disk loss,
-/// its nodes would form a second cluster beside the running one.
+/// Returns kUsage if the file has no cluster key and lists only a minority of the voters. After a
+/// disk loss, its nodes would form a second cluster beside the running one.
 [[nodiscard]] Status CheckFormsNoSecondCluster(const Members& members, const config::Cluster& file,
                                                NodeId self);
 
-/// A sentence for each difference, with what to do; none while the chain has no table.
+/// Describes each difference between file and table, with advice. Empty while there is no table.
 [[nodiscard]] std::vector<std::string> DifferencesOf(const Members& members,
                                                      const config::Cluster& file, NodeId self);
 

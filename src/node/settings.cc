@@ -30,7 +30,7 @@ auto PlaceOfNode(const config::NodeAddress& node) {
   return std::tuple(node.id, node.host, node.client_port, node.peer_port);
 }
 
-/// The settings of a node's own table that differ, and that a running node can't follow.
+/// Returns the names of this node's changed settings that take effect only after a restart.
 std::vector<std::string> LeftForTheNextStart(const config::NodeAddress& runs,
                                              const config::NodeAddress& file) {
   std::vector<std::string> names;
@@ -47,7 +47,7 @@ std::vector<std::string> LeftForTheNextStart(const config::NodeAddress& runs,
 
 }  // namespace
 
-// The nodes are callers, too: who has a node's key can do everything anyway.
+// Nodes are admin clients, too, because the holder of a node's key can do everything anyway.
 door::Callers CallersOf(const config::Cluster& cluster, const Members& members) {
   door::Callers callers;
   for (const config::Client& client : cluster.clients) {
@@ -129,7 +129,7 @@ void Settings::Follow(bool new_clients) {
   replica_->SetLacksClusterKey(LacksClusterKey());
   PeerPlan plan = PlanPeers(contacts, cluster_, identity().node, identity().incarnation);
   peers_->SetPeers(std::move(plan.peers), std::move(plan.former));
-  // New callers end the streams of the page, so the door gets them only if they are new.
+  // Setting the callers ends the web page's streams, so do it only if they may have changed.
   auto node_keys = NodeKeysOf(contacts.members, cluster_);
   if (new_clients || node_keys != node_keys_) {
     node_keys_ = std::move(node_keys);
@@ -167,8 +167,8 @@ void Settings::SayIfItRunsElsewhere() {
 void Settings::Describe(api::StatusReport* report) const {
   report->listens = config::MemberOf(*cluster_.Find(identity().node)).address;
   if (cluster_.own != nullptr) {
-    report->listens.key =
-        cluster_.own->link.public_key.bytes;  // A reload may have read its next one.
+    // Report the key in use: after a reload, the file may list the node's next key.
+    report->listens.key = cluster_.own->link.public_key.bytes;
   }
   report->clients = clients_;
   report->differences = DifferencesOf(replica_->members(), cluster_, identity().node);
@@ -257,7 +257,7 @@ bool Settings::TakeNodes(const config::Cluster& cluster) {
       !std::ranges::equal(cluster.nodes, cluster_.nodes, {}, PlaceOfNode, PlaceOfNode);
   std::vector<config::NodeAddress> nodes = cluster.nodes;
   config::NodeAddress& own = *std::ranges::find(nodes, self, &config::NodeAddress::id);
-  own = *cluster_.Find(self);  // as it runs
+  own = *cluster_.Find(self);  // Keep the settings that this node runs with.
   own.key = cluster.Find(self)->key;
   cluster_.nodes = std::move(nodes);
   cluster_.clients = cluster.clients;

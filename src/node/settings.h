@@ -1,6 +1,6 @@
 #pragma once
-// The cluster file of a running node: how it and the chain's members become the addresses and keys of the
-// node's ports, at the start, at a reload, and when the members change.
+// Holds the cluster file of a running node. Derives the addresses and keys of the node's ports from
+// the file and the chain's members: at startup, on a reload, and when the members change.
 
 #include <cstdint>
 #include <map>
@@ -20,12 +20,12 @@ namespace cairn::node {
 [[nodiscard]] replica::Options ReplicaOptions(const config::Cluster& cluster,
                                               const DurableState& memory,
                                               const Surroundings& surroundings);
-/// Addresses and identity of a node, for its ports, by the file alone.
+/// The next two functions use only the cluster file, and not the chain's members.
 [[nodiscard]] net::PeerNetworkOptions PeerOptions(const config::Cluster& cluster,
                                                   const storage::Identity& identity);
 [[nodiscard]] door::ClientDoorOptions DoorOptions(const config::Cluster& cluster,
                                                   const storage::Identity& identity);
-/// Who may connect as a client.
+/// Returns the keys that may connect as clients, with their permissions.
 [[nodiscard]] door::Callers CallersOf(const config::Cluster& cluster, const Members& members = {});
 
 class Settings {
@@ -35,10 +35,10 @@ class Settings {
            door::Door* door, replica::Replica* replica, CertificateWatch* certificates);
 
   [[nodiscard]] const config::Cluster& cluster() const { return cluster_; }
-  /// Whether the chain knows this node at another address.
+  /// Returns true if the chain lists this node at another address than the one it uses.
   [[nodiscard]] bool runs_elsewhere() const { return runs_elsewhere_; }
-  /// Lets the ports follow the replica's contacts, if those have changed. Call it before the first turn,
-  /// and after each.
+  /// Updates the ports if the replica's contacts have changed. Call it before the first turn and
+  /// after each turn.
   void FollowMembers() {
     if (replica_->contacts().number != followed_) {
       Follow(followed_ == 0);
@@ -51,33 +51,33 @@ class Settings {
 
  private:
   [[nodiscard]] const storage::Identity& identity() const { return memory_->directory.identity(); }
-  /// `new_clients`: the file's clients may have changed.
+  /// `new_clients` means that the file's clients may have changed.
   void Follow(bool new_clients);
-  /// Tells the door and the replica who the clients are.
+  /// Passes the list of clients to the ports and the replica.
   void AdmitCallers();
   void SayIfItRunsElsewhere();
-  /// Usage if the file has a change that a running node can't follow.
+  /// Returns kUsage if the file has a change that a running node can't apply.
   [[nodiscard]] Status CheckChanges(const config::Cluster& cluster) const;
-  /// Usage if this node could no longer rejoin with the file after a disk loss.
+  /// Returns kUsage if the file would newly keep this node from rejoining after a disk loss.
   [[nodiscard]] Status CheckClusterKey(const config::Cluster& cluster) const;
   [[nodiscard]] bool HasWrongKey(const config::Cluster& cluster) const;
   [[nodiscard]] bool LacksClusterKey() const {
     return cluster_.cluster_key.empty() || HasWrongKey(cluster_);
   }
   Result<std::string> TakeFile(const config::Cluster& cluster);
-  /// Takes over nodes and clients. Returns whether another node came, went or moved.
+  /// Adopts the file's nodes and clients. Returns true if a peer was added, removed or moved.
   bool TakeNodes(const config::Cluster& cluster);
 
   config::Cluster cluster_;
-  Hash clients_;  // The digest of the clients in `cluster_`.
+  Hash clients_;
   const DurableState* memory_;
   net::PeerNetwork* peers_;
   door::Door* door_;
   replica::Replica* replica_;
   CertificateWatch* certificates_;
-  std::uint64_t followed_ = 0;                   // the number of the contacts
-  std::map<keys::PublicKey, NodeId> node_keys_;  // that the door knows
-  bool runs_elsewhere_ = false;                  // as logged
+  std::uint64_t followed_ = 0;                   // The Contacts::number that was last applied.
+  std::map<keys::PublicKey, NodeId> node_keys_;  // As last passed to the ports.
+  bool runs_elsewhere_ = false;
 };
 
 }  // namespace cairn::node

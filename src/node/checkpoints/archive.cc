@@ -27,7 +27,7 @@ constexpr std::string_view kArchiveDraftEnding = ".new";
 
 Status ArchiveStopped() { return Status::Unavailable("the writing of the archive was stopped."); }
 
-/// Removes the drafts that no process writes any more.
+/// Deletes the drafts that no process has locked.
 void RemoveArchiveDrafts(const std::string& folder) {
   const auto names = storage::ListFiles(folder, kArchiveDraftEnding);
   for (std::string name : names.ok() ? names.value() : std::vector<std::string>()) {
@@ -53,7 +53,7 @@ Result<backup::Start> StartOfArchive(const storage::Ledger& ledger, Slot last) {
                        .is_archive = true};
 }
 
-/// Integrity unless the file is whole and ends with the block of that hash.
+/// Returns kIntegrity unless the file is intact, matches `start` and ends with the block `newest`.
 Status CheckArchiveFile(const std::string& path, const backup::Start& start, const Hash& newest,
                         const ArchiveProgress& goes_on) {
   const storage::FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
@@ -77,7 +77,7 @@ Status CheckArchiveFile(const std::string& path, const backup::Start& start, con
                            "before a restore. Move it away.");
 }
 
-/// The archive may share a disk with the ledger, which must never meet a full one.
+/// The archive may share a disk with the ledger, so it must never fill that disk.
 Status CheckArchiveRoom(const std::string& folder) {
   std::error_code unknown;
   return std::filesystem::space(folder, unknown).available >= kDiskFloorBytes
@@ -110,8 +110,8 @@ Status CheckArchive(const std::string& folder) {
   const std::string place = storage::AbsolutePath(folder);
   Status status = storage::MakeDirectories(place);
   if (status.ok()) {
-    // Nodes in containers can have equal process ids. The name is not that of an archive file, so
-    // RemoveArchiveDrafts at another node leaves the draft alone.
+    // The name is random, because nodes in containers can have equal process IDs. It is not an
+    // archive name, so RemoveArchiveDrafts on another node leaves the draft alone.
     const std::string name = "trial-" + std::to_string(system::RandomBits());
     const auto draft = storage::DraftFile::Begin(place + "/" + name);
     status = draft.ok() ? draft.value()->Append(backup::kMagic) : draft.status();
@@ -126,11 +126,11 @@ Status WriteArchive(const std::string& folder, const storage::Ledger& ledger, Sl
   const Result<backup::Start> start = StartOfArchive(ledger, last);
   const Result<BlockPtr> newest = start.ok() ? ledger.ReadDecided(last) : start.status();
   CAIRN_RETURN_IF_ERROR(newest.status());
-  // A folder that is gone is not made again: it may be that of a disk that is not mounted.
+  // A missing folder is not recreated, because its disk may be unmounted.
   const std::string place = storage::AbsolutePath(folder);
   const std::string path = place + "/" + backup::ArchiveName(start->first, last);
   RemoveArchiveDrafts(place);
-  // The draft comes first: its lock keeps another node from making the file after the look for it.
+  // The draft's lock keeps other nodes from creating the file after the check for its existence.
   const auto draft = storage::DraftFile::Begin(path);
   const Result<bool> exists = draft.ok() ? storage::Exists(path) : draft.status();
   CAIRN_RETURN_IF_ERROR(exists.status());

@@ -15,11 +15,10 @@
 namespace cairn::node {
 namespace {
 
-/// A file was read back when it was written. That counts for so long.
+/// A checkpoint is verified when it is written, and need not be verified again within this time.
 constexpr Micros kReadBackHolds = 60 * kSecond;
 constexpr Micros kFirstPauseOfAMove = kSecond;
 constexpr Micros kLongestPauseOfAMove = 60 * kSecond;
-/// The log says why the base stays when that has lasted so long.
 constexpr Micros kWaitIsToldAfter = 10 * kSecond;
 
 Status CheckBeforeMove(const storage::CheckpointFile& file, bool reads_it,
@@ -57,7 +56,8 @@ void BaseMover::Poll(Micros now, Slot highest) {
     OnPrepared(now);
   }
   const std::optional<replica::Base> base = transfer_->BaseToMove();
-  // After a start the replica also counts as decided what only the state's files know as such.
+  // After a start, the replica may know from the state's files alone that a slot is decided. The
+  // move waits until the ledger records it, too.
   if (!base || base->slot > durable_->ledger->head().decided || step_ == Step::kPreparing ||
       now < next_try_) {
     return;
@@ -98,7 +98,7 @@ void BaseMover::Prepare(Slot slot, Micros now) {
 void BaseMover::OnPrepared(Micros now) {
   step_ = Step::kIdle;
   if (store_->Find(slot_) == nullptr) {
-    trouble_.clear();  // A newer checkpoint has taken its place.
+    trouble_.clear();  // A newer checkpoint has replaced the file.
   } else if (!prepared_.file.ok()) {
     OnUnusableFile(prepared_.file, now);
   } else if (!prepared_.archive.ok()) {
@@ -182,7 +182,7 @@ void BaseMover::FreeSpace(Micros now, bool index_shrinks) {
         storage::StateEraser::Shrink{durable_->base->get()->index()->file_bytes()});
   } else if (!index_shrinks && !store_->is_deleting()) {
     freed_ = base;
-    // The ledger has logged its failure.
+    // On failure, the ledger has already logged the error.
     if (durable_->ledger->AwaitReclaim().ok()) {
       spdlog::info("has freed the space of the blocks below slot {}", base);
     }
@@ -203,7 +203,7 @@ Micros BaseMover::TrackWait(Micros now) {
     has_said_wait_ = false;
   }
   const Micros waited = waits_since_ == 0 ? 0 : now - waits_since_;
-  // TryLater logs the failures.
+  // Failed attempts are logged by RetryLater.
   if (waited >= kWaitIsToldAfter && !std::exchange(has_said_wait_, true)) {
     api::ReplicaStatus status;
     transfer_->pruning().Report(&status);

@@ -1,16 +1,17 @@
 #pragma once
-// P3: makes the agreed checkpoint the base, once the replica allows it, and frees the space below it.
+// Makes the agreed checkpoint the base once the replica allows it (rule P3), and frees the space of
+// the pruned blocks. The steps are:
 //
-//   1 on a thread: verify the file unless it was just written, and write the archive
-//   2 wait until the state is durable beyond the file's slot, so that a start need not load the file
-//     and for an index of versions that clients need (core/engine/index_keeper.h)
-//   3 move the base: first for the readers, then by one commit of the ledger
-//   4 delete the older files; the ledger gives back the space of its blocks by itself
-//   5 erase the effects of those blocks, some rows in each turn, and wait for the ledger's space
-//   6 shrink the state's files (storage/state/state_eraser.h), or rewrite them after `cairn prune` (erasure.h)
+//   1. On a thread, verify the checkpoint file unless it was just written, and write the archive.
+//   2. Wait until the state is durable beyond the file's slot, so that a start need not load the
+//      file. Also wait for a version index that clients need (core/engine/index_keeper.h).
+//   3. Move the base: first for readers, then in one commit of the ledger.
+//   4. Delete the older checkpoint files. The ledger reclaims the space of its blocks by itself.
+//   5. Erase the effects of the pruned blocks, a few rows per turn, and wait for the ledger.
+//   6. Shrink the state's files, or rewrite them after `cairn prune` (erasure.h).
 //
-// A crash before the commit changes nothing. After it, the next start repeats steps 4 to 6.
-// The index of versions frees its own space (core/engine/index_keeper.h).
+// A crash before the commit changes nothing. After it, the next start repeats steps 4 to 6. The
+// version index frees its own space.
 
 #include <atomic>
 #include <cstdint>
@@ -32,32 +33,33 @@ class BaseMover {
  public:
   struct Options {
     std::string archive;  ///< The folder for pruned blocks, or empty.
-    /// Runs a function that waits for the disk (Driver::WhileBeating).
+    /// Runs a function that blocks on the disk, while heartbeats continue (Driver::WhileBeating).
     std::function<void(const std::function<void()>&)> wait;
     std::function<bool()> is_disk_full;
   };
 
-  /// Nothing is owned.
+  /// The pointers are not owned.
   BaseMover(replica::StateTransfer* transfer, const DurableState* durable,
             storage::CheckpointStore* store, Options options);
-  /// Stops step 1, and waits for its thread.
+  /// Cancels step 1 and waits for its thread.
   ~BaseMover() { stop_ = true; }
 
-  /// Erases some rows of step 5. Call it once a turn.
+  /// Erases a few rows of step 5. Call it once per turn.
   void Work();
-  // Call the next three once a tick, in this order, between two turns. `now` is monotonic.
-  /// Advances steps 4 to 6, and the removal of tombstones. `index_shrinks`: IndexKeeper::IsReclaiming.
+  // Call the next three methods once per tick, in this order, between turns. `now` is monotonic.
+  /// Advances steps 4 to 6, and removes tombstones. `is_index_shrinking` is
+  /// IndexKeeper::IsReclaiming.
   void FreeSpace(Micros now, bool index_shrinks);
-  /// Advances steps 1 to 3. `highest`: IndexKeeper::HighestBase.
+  /// Advances steps 1 to 3. `highest_base` is IndexKeeper::HighestBase.
   void Poll(Micros now, Slot highest);
-  /// Returns how long the base has been below the agreed checkpoint, and logs why if that lasts.
+  /// Returns how long the base has been below the agreed checkpoint, and logs why after 10 s.
   [[nodiscard]] Micros TrackWait(Micros now);
 
-  /// Whether step 1 or an erasure is under way.
+  /// Returns true during step 1 or an erasure.
   [[nodiscard]] bool busy() const { return step_ == Step::kPreparing || erasure_.busy(); }
-  /// Whether Work has rows to erase.
+  /// Returns true while SweepEffects has rows to erase.
   [[nodiscard]] bool sweeps() const { return !sweep_.HasReached(durable_->base->slot()); }
-  /// Adds what the move waits for, and the notes of the erasure.
+  /// Adds what the move is waiting for, and the erasure's notes.
   void Describe(api::StatusReport* report) const;
 
  private:
@@ -67,14 +69,14 @@ class BaseMover {
     Status file = {};
     Status archive = {};
   };
-  /// Like a backup, the index delays the move for a limited time, and not if the disk is full.
+  /// Like a backup, the index delays the move only for a limited time, and never on a full disk.
   [[nodiscard]] bool MayWaitForIndex(Micros now) const;
   void Prepare(Slot slot, Micros now);
   void OnPrepared(Micros now);
   void Move(const replica::Base& base, Micros now);
   void OnUnusableFile(const Status& why, Micros now);
   void TryLater(std::string waits_for, Micros now);
-  /// What it waits for, in the words of api::ReplicaStatus::pruning_waits; empty: nothing.
+  /// Returns the text for api::ReplicaStatus::pruning_waits, or "" if the move is not waiting.
   [[nodiscard]] std::string waits_for() const;
 
   replica::StateTransfer* transfer_;
@@ -82,28 +84,28 @@ class BaseMover {
   storage::CheckpointStore* store_;
   const Options options_;
 
-  Slot slot_ = 0;  // of the file for which step 1 was begun
+  Slot slot_ = 0;  // The checkpoint for which step 1 was last started.
   Step step_ = Step::kIdle;
-  Prepared prepared_;             // Belongs to preparer_ while that is busy.
-  std::uint64_t generation_ = 0;  // of the state, for step 2
+  Prepared prepared_;             // Owned by preparer_ while it is busy.
+  std::uint64_t generation_ = 0;  // The state's generation that step 2 waits for.
   Micros prepared_at_ = 0;
   bool waits_for_index_ = false;
-  std::string trouble_;  // of the last attempt
-  Micros pause_ = 0;     // after it
+  std::string trouble_;  // Why the last attempt failed.
+  Micros pause_ = 0;
   Micros next_try_ = 0;
-  Slot waits_at_ = 0;       // the base that is below the agreed checkpoint,
-  Micros waits_since_ = 0;  // and since when; 0: it is not
+  Slot waits_at_ = 0;       // The base that is below the agreed checkpoint.
+  Micros waits_since_ = 0;  // 0 if the base is not waiting.
   bool has_said_wait_ = false;
 
   Erasure erasure_;
   kv::EffectsSweep sweep_;
-  Slot shrunk_ = 0;  // The base for which the last shrinker was made.
+  Slot shrunk_ = 0;  // The base for which the last shrinker was started.
   Slot freed_;       // The last base whose space was logged as free.
   std::unique_ptr<storage::StateEraser> shrinker_;
   storage::StateEraser tombstones_{durable_->state.get(), storage::StateEraser::Tombstones{}};
 
   std::atomic<bool> stop_ = false;
-  system::Worker preparer_;  // Declared last: it uses the other members.
+  system::Worker preparer_;  // Declared last, because its thread uses the other members.
 };
 
 }  // namespace cairn::node

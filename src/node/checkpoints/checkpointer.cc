@@ -15,9 +15,8 @@ namespace cairn::node {
 namespace {
 
 constexpr Micros kTakingIsToldEvery = 10 * kSecond;
-/// A turn stops reading and hashing parts for peers when it has reached so many bytes.
 constexpr std::size_t kServedBytesATurn = std::size_t{256} << 10;
-/// Further questions for parts are dropped, and their senders ask again.
+/// Further requests for parts are dropped, and their senders retry.
 constexpr std::size_t kMostAskedParts = 2 * kMaxNodes * replica::FileFetch::kPartsAPeer;
 constexpr Micros kLookForDamageEvery = kSecond / 4;
 
@@ -129,7 +128,7 @@ std::vector<replica::Outbound> Checkpointer::Serve(const std::vector<replica::Se
   for (std::size_t bytes = 0; !asked_.empty() && bytes < kServedBytesATurn; asked_.pop_front()) {
     replica::Part part =
         storage::PartFor(asked_.front().ask, store_->Find(asked_.front().ask.slot).get());
-    // A damaged part was read, too.
+    // A damaged part is sent empty, but reading it took time.
     bytes += part.bytes.empty() ? kServedBytesATurn / 4 : part.bytes.size();
     answers.push_back({asked_.front().to, std::move(part)});
   }

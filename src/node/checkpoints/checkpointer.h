@@ -1,7 +1,7 @@
 #pragma once
-// Does a running node's work on checkpoints, as the replica decides (core/replica/transfer/pruning.h, install.h).
-// It takes checkpoints (P1), serves their parts to peers, passes fetched parts to the store, has damaged
-// parts of the base fetched again, and reports on all that. BaseMover moves the base and frees the space.
+// Does the file I/O for checkpoints that the replica requests (core/replica/transfer/pruning.h). It
+// takes checkpoints (rule P1), serves their parts to peers, stores fetched parts, and has damaged
+// parts of the base fetched again. Its BaseMover moves the base and frees the space.
 
 #include <cstdint>
 #include <deque>
@@ -21,29 +21,29 @@ namespace cairn::node {
 
 class Checkpointer {
  public:
-  /// Takes over `durable->checkpoints`, so that work on the files ends with this object. It does not own
-  /// the three pointers.
+  /// Takes ownership of `durable->checkpoints`, so that all work on the files ends with this
+  /// object. The pointers are not owned.
   Checkpointer(replica::StateTransfer* transfer, DurableState* durable, Metrics* metrics,
                BaseMover::Options options);
 
-  /// Call it once a turn, right after Replica::Apply. Takes `serve_parts` and `file` out of the effects,
-  /// and returns the parts to send now.
+  /// Carries out the checkpoint effects, removing `serve_parts` and `file` from them, and returns
+  /// the parts to send. Call it once per turn, right after Replica::Apply.
   [[nodiscard]] std::vector<replica::Outbound> Work(replica::Effects* effects);
-  /// Call it once a tick, between two turns. `now` is monotonic. `index_shrinks`: IndexKeeper::IsReclaiming.
-  /// `highest_base`: IndexKeeper::HighestBase.
+  /// Advances background work. Call it once per tick, between turns. `now` is monotonic. The other
+  /// arguments are IndexKeeper::IsReclaiming and IndexKeeper::HighestBase.
   void Poll(Micros now, bool index_shrinks, Slot highest_base);
 
-  /// Whether peers wait for parts.
+  /// Returns true while peers are waiting for parts.
   [[nodiscard]] bool HasWork() const { return !asked_.empty(); }
-  /// Whether each turn erases some rows, so that the loop should turn often.
+  /// Returns true while each turn erases rows, so the loop should not sleep long.
   [[nodiscard]] bool sweeps() const { return mover_.sweeps(); }
-  /// Whether the next ticks bring the end of a step.
+  /// Returns true while background work needs to be polled.
   [[nodiscard]] bool AwaitsTicks() const { return taker_ != nullptr || mover_.busy(); }
-  /// The free bytes that the node keeps beside its reserve, so that it can still write a checkpoint when
-  /// its disk counts as full. Under the policy "all" it keeps them only if its blocks take more than twice
-  /// its live data.
+  /// Returns the bytes to keep free on top of the disk reserve, so that a checkpoint still fits
+  /// when the disk counts as full. Under the retention policy "all" it returns 0, unless the blocks
+  /// take more than twice the space of the live data.
   [[nodiscard]] std::uint64_t RoomToKeep() const;
-  /// Adds sizes, notes, and what the driver waits for. Requires: the report has the replica's part.
+  /// Adds disk usage, notes and what pruning waits for. Requires: `report->replica` is filled in.
   void Describe(api::StatusReport* report) const;
   [[nodiscard]] const DiskMeter& meter() const { return meter_; }
 
@@ -61,12 +61,12 @@ class Checkpointer {
   Metrics* metrics_;
   const std::unique_ptr<storage::CheckpointStore> store_;
 
-  Slot slot_ = 0;  // Of the last checkpoint that was begun.
+  Slot slot_ = 0;  // The last checkpoint that was started.
   Micros began_ = 0;
   Micros logged_at_ = 0;
   std::optional<std::string> failure_;  // Why the last checkpoint failed.
   std::shared_ptr<storage::CheckpointTaker> taker_;
-  system::Worker disposer_;  // Destroys abandoned takers, which waits for the disk.
+  system::Worker disposer_;  // Destroys abandoned takers, which blocks on the disk.
 
   std::deque<replica::ServePart> asked_;
   net::WarnLimiter warnings_;

@@ -12,7 +12,7 @@
 namespace cairn::node {
 namespace {
 
-/// The status shows the leftovers of an erasure for this long. The log keeps them.
+/// The status shows the files that may still contain pruned values for this long.
 constexpr Micros kLeftoversShownFor = 600 * kSecond;
 
 bool IsOrderedBase(const storage::BaseFile& base) {

@@ -1,6 +1,7 @@
 #pragma once
-// After `cairn prune`, erases the pruned values from this node's files, and reports the files that may keep
-// some (api/erasure.h). A policy's own pruning only frees space: it can't afford to rewrite the state each time.
+// Erases the pruned values from this node's files after `cairn prune`, and reports the files that
+// may still contain some (api/erasure.h). Automatic pruning only frees space, because rewriting the
+// state each time would cost too much.
 
 #include <memory>
 #include <string>
@@ -17,14 +18,14 @@ class Erasure {
   /// `durable` is not owned. `archive` is the folder for pruned blocks, or empty.
   Erasure(const DurableState* durable, std::string archive);
 
-  /// Notices an admin's order. Call it once a turn, and after a move of the base.
+  /// Checks if an admin has requested an erasure. Call it once per turn, and after the base moves.
   void NoteOrder();
-  /// Call it once a tick. `is_ready`: the pruned blocks, their effects and the old checkpoints are deleted.
+  /// Starts or advances the erasure. Call it once per tick. `is_ready` means that the pruned
+  /// blocks, their effects and the old checkpoints are deleted.
   void Poll(Micros now, bool is_ready);
 
-  /// Whether an erasure is due or under way, and nothing obstructs it.
+  /// Returns true if an erasure is due or running, and nothing blocks it.
   [[nodiscard]] bool busy() const;
-  /// Appends the notes for the node's status.
   void Describe(api::StatusReport* report) const;
 
  private:
@@ -34,9 +35,9 @@ class Erasure {
   const DurableState* durable_;
   const std::string archive_;
   Slot erased_;       // The base of the last complete erasure.
-  Slot ordered_ = 0;  // The newest ordered checkpoint. The base may skip it.
-  Slot due_ = 0;      // The newest ordered checkpoint that the base has reached.
-  Slot base_ = 0;     // As of the last call of NoteOrder.
+  Slot ordered_ = 0;  // The newest checkpoint of `cairn prune`. The base may skip it.
+  Slot due_ = 0;      // The newest such checkpoint that the base has reached.
+  Slot base_ = 0;     // As of the last CheckForRequest.
   std::unique_ptr<storage::StateEraser> eraser_;
   std::string leftovers_;
   bool is_archive_only_ = false;  // `leftovers_` lists nothing but the archive.

@@ -20,7 +20,7 @@ using net::http::TlsIdentity;
 constexpr std::int64_t kSecondsPerDay = 86'400;
 constexpr std::int64_t kExpiryWarningDays = 30;
 
-/// Changes when one of the files is written, replaced, or given other permissions.
+/// Returns a string that changes when a file is written or replaced, or its permissions change.
 std::string StampOfTlsFiles(const keys::TlsFiles& files) {
   std::string stamp;
   for (const std::string* path : {&files.certificate, &files.key, &files.client_ca}) {
@@ -95,7 +95,7 @@ void CertificateWatch::Apply(Finding finding) {
 }
 
 void CertificateWatch::StartPoll() {
-  // Rejected files are loaded again at each poll, because a certificate may become valid by waiting.
+  // Rejected files are loaded again in each poll, because a certificate may become valid later.
   const auto poll = [files = files_, old = identity(), host = host_, used = used_, seen = seen_] {
     std::string stamp = StampOfTlsFiles(files);
     if (stamp == used || stamp != seen) {

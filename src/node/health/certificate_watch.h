@@ -1,9 +1,9 @@
 #pragma once
-// Holds the TLS identity of a node's HTTP ports, replaces it when its files are renewed, and warns before
-// a certificate expires.
+// Holds the TLS identity of a node's HTTP ports, reloads it when its files are renewed, and warns
+// before a certificate expires.
 //
 // The files are polled on another thread, so a slow file system does not delay the loop. A change
-// counts once two polls in a row have seen it, which keeps a half-copied set of files out of use.
+// takes effect once two polls in a row have seen it, so half-copied files are never used.
 
 #include <mutex>
 #include <optional>
@@ -25,23 +25,22 @@ class CertificateWatch {
   explicit CertificateWatch(const config::NodeAddress& node);
 
   [[nodiscard]] bool has_tls() const { return files_.any(); }
-  /// Null while the files have never been usable. Any thread may call it.
+  /// Returns null if the files have never been usable. Thread-safe.
   [[nodiscard]] net::http::TlsIdentity identity() const;
 
-  /// Uses these files from now on. Returns kUsage, and changes nothing, if they are unusable or if clients
+  /// Switches to `files`. Returns kUsage and changes nothing if they are unusable, or if clients
   /// would reject them.
   [[nodiscard]] Status Reload(const keys::TlsFiles& files);
-  /// Applies renewed files, logs new warnings, and sets the gauges. Call it about once a second.
+  /// Applies renewed files, logs new warnings and sets the gauges. Call it about once a second.
   void Poll(Metrics* metrics);
-  /// Returns the current warnings, for the status.
+  /// Returns the current warnings, for the status report.
   [[nodiscard]] std::vector<std::string> Notes() const;
 
  private:
-  /// The result of one poll.
   struct Finding {
-    std::string stamp;                          // of the files
-    net::http::TlsIdentity identity = nullptr;  // set if they are to be used
-    std::string problem = {};                   // set if they are rejected
+    std::string stamp;                          // Changes whenever the files change.
+    net::http::TlsIdentity identity = nullptr;  // Set if the files are accepted.
+    std::string problem = {};                   // Set if the files are rejected.
   };
 
   void StartPoll();
@@ -49,15 +48,15 @@ class CertificateWatch {
 
   const std::string host_;
   keys::TlsFiles files_;
-  mutable std::mutex mutex_;  // for the identity
+  mutable std::mutex mutex_;  // Guards identity_.
   net::http::TlsIdentity identity_;
-  std::string used_;     // the stamp of the identity's files
-  std::string seen_;     // the stamp at the last poll
-  std::string problem_;  // why the files on the disk are not in use
+  std::string used_;     // Of the files that identity_ was loaded from.
+  std::string seen_;     // As of the last poll.
+  std::string problem_;  // Why the files on the disk are not in use.
   std::vector<std::string> logged_;
   bool poll_is_stale_ = false;      // A reload has overtaken the running poll.
-  std::optional<Finding> finding_;  // Belongs to the poller while that is busy.
-  system::Worker poller_;           // Declared last: it writes finding_.
+  std::optional<Finding> finding_;  // Owned by poller_ while it is busy.
+  system::Worker poller_;           // Declared last, because its thread writes poll_result_.
 };
 
 }  // namespace cairn::node

@@ -5,10 +5,10 @@
 namespace cairn::node {
 namespace {
 
-// Clocks that are not synchronised differ by seconds.
+// Unsynchronized clocks commonly differ by a few seconds.
 constexpr Micros kTooFar = 10 * kSecond;
 constexpr Micros kClockComplaintEvery = 600 * kSecond;
-// Heartbeats that have waited in a queue, as after a pause of this node, look like skew for a moment.
+// Heartbeats that were queued, for example while this node was paused, briefly look like skew.
 constexpr Micros kSkewLasts = 3 * kSecond;
 
 std::string Duration(Micros duration) {

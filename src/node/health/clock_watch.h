@@ -1,6 +1,6 @@
 #pragma once
-// Warns of wrong clocks: of this node's, if it differs from a quorum's, and of a chain whose block times are
-// in the future (R11). Agreement does not depend on clocks, but the operator must know.
+// Warns if this node's clock differs from a quorum's, or if the chain's block times are in the
+// future (R11). Agreement does not depend on clocks, but the operator should know.
 
 #include <cstdint>
 #include <optional>
@@ -12,10 +12,10 @@ namespace cairn::node {
 
 class ClockWatch {
  public:
-  /// `ahead` and `skew` are those of api::ReplicaStatus. Returns a message for the log if one of them is too
-  /// large, at most once in ten minutes. `now` is monotonic.
+  /// Returns a warning to log if `ahead` or `skew` (see api::ReplicaStatus) is too large, at most
+  /// once in ten minutes. `now` is monotonic.
   std::optional<std::string> Complaint(Micros ahead, std::int64_t skew, Micros now);
-  /// The message, as long as it is true.
+  /// Returns the current warning for as long as the problem lasts.
   [[nodiscard]] const std::optional<std::string>& words() const { return words_; }
 
  private:

@@ -11,7 +11,7 @@
 namespace cairn::node {
 namespace {
 
-/// When work that has taken so much processor time is due again.
+/// Returns when to repeat a job that took `took` of CPU time.
 Micros NextMeasurement(Micros took) {
   constexpr Micros kRestFactor = 200;
   return system::MonotonicNow() + std::max(kSecond, kRestFactor * took);
@@ -24,7 +24,7 @@ DiskMeter::DiskMeter(const DurableState* durable) : durable_(durable) {
     use_.live = file->index()->file_bytes();
   }
   MeasureFolders();
-  worker_.Post([] {});  // If the system refuses the thread, the start fails, and not a later tick.
+  worker_.Post([] {});  // Starts the thread now, so that a failure occurs at startup.
 }
 
 void DiskMeter::Look(Micros now) {

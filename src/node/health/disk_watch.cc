@@ -20,10 +20,10 @@ constexpr Micros kWeighEvery = 5 * kSecond;
 constexpr Micros kDiskComplaintEvery = 60 * kSecond;
 constexpr Micros kSlowMedian = 100'000;
 constexpr Micros kSlowWorst = kSecond;
-/// With less free space, background work must free space as fast as it can.
+/// With less free space, background work runs unpaced, to free space as fast as it can.
 constexpr std::uint64_t kFreeBytesForPacing = 4 * kDiskReserveBytes;
 
-/// "vda1", or "8:1" if the kernel names no device.
+/// Returns a name such as "vda1", or "8:1" if the kernel has no name for the device.
 std::string DeviceOf(const std::string& path) {
   struct stat status{};
   if (::stat(path.c_str(), &status) != 0) {

@@ -1,5 +1,5 @@
 #pragma once
-// Watches the node's disk: how long its syncs take, and how much room it has.
+// Monitors the sync latency and the free space of the node's disk.
 
 #include <cstdint>
 #include <optional>
@@ -18,17 +18,17 @@ class DiskWatch {
 
   /// Records how long a commit took to become durable.
   void Note(Micros took) { syncs_.push_back(took); }
-  /// Reports a committed block to the pacing (storage/files/pacing.h), unless the disk is short of space.
+  /// Reports a committed block to the pacing (storage/files/pacing.h), unless free space is low.
   void NoteInflow(std::size_t bytes) const;
-  /// Returns a sentence with device, median and worst sync if syncs were slow since the last call;
-  /// at most once a minute.
+  /// Evaluates the recorded syncs every five seconds. Returns a warning with the device and the
+  /// median and worst latency if they were slow, at most once a minute.
   std::optional<std::string> Complaint(Micros now);
 
-  /// Applies the limits in base/common/limits.h, with hysteresis. Asks the system at most once a second.
-  /// If the system gives no answer, the last result stands: the writes themselves will report the
-  /// problem. `kept`: bytes by which the reserve is larger.
+  /// Compares the free space with the limits in base/common/limits.h, with hysteresis.
+  /// `extra_reserve` is added to the reserve, in bytes. Calls statvfs at most once a second. If
+  /// that fails, returns the previous result: the writes themselves will report the problem.
   replica::Room LookForRoom(Micros now, std::uint64_t kept = 0);
-  /// Free bytes at the last check.
+  /// Returns the result of the last CheckFreeSpace, in bytes.
   [[nodiscard]] std::uint64_t free_bytes() const { return free_bytes_; }
 
  private:

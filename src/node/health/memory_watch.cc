@@ -14,7 +14,7 @@ namespace {
 
 using storage::DamagedPart;
 
-/// A failed read stays in the status for this long after it last occurred.
+/// A read error stays in the status for this long after it last occurred.
 constexpr Micros kUnreadableFor = 60'000'000;
 
 }  // namespace
@@ -88,14 +88,14 @@ void MemoryWatch::OnNewBase() {
 
 void MemoryWatch::OnWrongState(Slot slot) {
   const std::string& path = memory_->directory.path();
-  // A file whose index has rotted since an earlier life has another digest, too.
+  // The digest also differs if the file's index was corrupted after an earlier run wrote it.
   const auto file = storage::CheckpointFile::Open(path, slot, {});
   if (const Status read = file.ok() ? file.value()->Verify() : file.status();
       slot != 0 && read.code() == Code::kIntegrity) {
     OnDamage(DamagedPart::kCheckpoint, read.message(), slot);
     return;
   }
-  // The log line follows the change of the directory, so that no crash can undo what it reports.
+  // The directory is changed before the log line, so that a crash can't undo what the line reports.
   OnDamage(DamagedPart::kWrongState, "its state differs from that of the quorum, and is rebuilt",
            slot);
   spdlog::error(
@@ -116,8 +116,7 @@ void MemoryWatch::Wipe() {
       &memory_->directory, why, [](const std::string& line) { spdlog::info(line); }, {},
       /*makes_ledger=*/false);
   if (wiped.ok()) {
-    // If the process dies before this, the next start finds a state that belongs to no chain, and
-    // moves it away as well.
+    // After a crash before this, the next start finds a state without a chain and moves it away.
     wiped = storage::HandleDamage(memory_->directory.path(), DamagedPart::kState, why).status;
   }
   RequestRestart(why, wiped);

@@ -1,5 +1,7 @@
 #pragma once
-// How a running node looks after its memory: room and speed of the disk, damage, forgetting.
+// Monitors the storage of a running node: free space, sync latency, corruption, and a state that
+// differs from the quorum's. A running node does not repair its databases. This class records the
+// problem in the data directory and requests a restart, and the next start does the repair.
 
 #include <optional>
 #include <string>
@@ -15,40 +17,40 @@ namespace cairn::node {
 
 class MemoryWatch {
  public:
-  /// Nothing is owned.
-  /// Without `keeps_reserve` the node fills its disk, which suits only data that is thrown away.
+  /// The pointers are not owned. Without `keeps_reserve` the node may fill its disk, which suits
+  /// only throwaway data.
   MemoryWatch(replica::Replica* replica, DurableState* memory, bool keeps_reserve);
 
-  /// Once a tick: checks the disk, the scrub, and what the replica has learned about its own
-  /// memory. `plays_full`: a stop (faults/stops.h) says that the disk is full. `kept`: Checkpointer::RoomToKeep.
+  /// Checks the disk, the scrub's results, and whether the replica has found its disk stale. Call
+  /// it once per tick. `simulate_full` is set by an injected fault (node/faults/stops.h).
+  /// `extra_reserve` is Checkpointer::ExtraReserve.
   void Look(Micros now, bool plays_full, std::uint64_t kept);
-  /// A commit took so long.
   void NoteSync(Micros took) { disk_.Note(took); }
-  /// Handles a block or a file of the state that could not be used. The next start salvages damage.
-  /// A read that failed for another reason is logged, and the next pass of the scrub tries it
-  /// again.
+  /// Handles a failed read. For kIntegrity it requests a restart, which salvages the ledger. Any
+  /// other error is logged, and the next scrub pass retries the read.
   void OnBadRead(const Status& problem, Micros now);
-  /// The ledger has taken a peer's base, from which the next start loads the state.
+  /// Requests a restart, to load the state from a base that was fetched from a peer.
   void OnNewBase();
-  /// This node's state is not that of the quorum. `slot` names the checkpoint that shows this, or is 0.
+  /// Requests a restart that rebuilds the state, which differs from the quorum's. `slot` is the
+  /// checkpoint that revealed the difference, or 0.
   void OnWrongState(Slot slot);
-  /// Gives up all data of this node: the next start begins with nothing, as a new incarnation.
+  /// Discards all data of this node. The next start begins empty, as a new incarnation.
   void Wipe();
 
-  /// See Node::must_restart.
+  /// See Node::restart_reason.
   [[nodiscard]] const std::optional<std::string>& must_restart() const { return must_restart_; }
   [[nodiscard]] const DiskWatch& disk() const { return disk_; }
   [[nodiscard]] const Scrub& scrub() const { return scrub_; }
   [[nodiscard]] const StateMonitor& state() const { return state_; }
   [[nodiscard]] StateMonitor& state() { return state_; }
-  /// The last complaint about the speed of the disk.
+  /// Returns the last warning about slow syncs.
   [[nodiscard]] const std::optional<std::string>& slow_disk() const { return slow_disk_; }
-  /// The last read that failed without being damage.
+  /// Returns the last read error that was not corruption, for a minute after it occurred.
   [[nodiscard]] const std::optional<std::string>& unreadable() const { return unreadable_; }
 
  private:
   void OnDamage(storage::DamagedPart part, const std::string& reason, Slot slot = 0);
-  /// If preparing the directory for the restart has failed, that error replaces `why`.
+  /// If `prepared`, the result of preparing the directory, is an error, it replaces `why`.
   void RequestRestart(const std::string& why, const Status& prepared = Status::Ok());
 
   replica::Replica* replica_;

@@ -28,7 +28,7 @@ void Monitors::PollLinks(bool is_formed, const std::vector<NodeId>& left_out, Mi
     } else if (const auto news = silence_.Look(node, hears, now)) {
       spdlog::warn(*news);
     }
-    // A node that is heard and not heeded has a line of its own.
+    // A peer whose messages arrive but are rejected is logged by ReportRejectedSenders.
     if (!expected || (!hears && replica_->fencing().LinkTo(node) != api::LinkState::kSilent)) {
       one_way_.Forget(node);
     } else if (one_way_.Look({node, hears, peers_->Reaches(node)}, now)) {
@@ -38,7 +38,8 @@ void Monitors::PollLinks(bool is_formed, const std::vector<NodeId>& left_out, Mi
 }
 
 std::string Monitors::DescribeOneWayLink(NodeId node) const {
-  // An update needs a majority. The node that has moved can only tell whether it is recorded already.
+  // `cairn member update` needs a majority. The node that has moved knows only whether its new
+  // address is recorded yet.
   const bool update_helps =
       replica_->members().changed != 0 &&
       (replica_->Hears(node) ? replica_->Report().quorum : settings_->runs_elsewhere());

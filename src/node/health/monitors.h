@@ -1,6 +1,6 @@
 #pragma once
-// Owns the monitors of a running node: of its disk, its clock, its certificates and its links to
-// the peers. They log warnings, and supply notes for the status and values for the metrics.
+// Owns the monitors of a running node's storage, clock, certificates and peer links. They log
+// warnings, and supply notes for the status report and values for the metrics.
 
 #include <cstdint>
 #include <memory>
@@ -20,7 +20,7 @@ namespace cairn::node {
 
 class Monitors {
  public:
-  /// The raw pointers are not owned. `keeps_reserve` is passed to MemoryWatch.
+  /// The raw pointers are not owned. `keeps_reserve` is passed to StorageMonitor.
   Monitors(replica::Replica* replica, DurableState* durable, const net::PeerNetwork* peers,
            const Settings* settings, std::shared_ptr<CertificateWatch> certificates,
            bool keeps_reserve)
@@ -33,13 +33,11 @@ class Monitors {
 
   /// Logs a warning if this node's clock or the block times are wrong. `now` is monotonic.
   void PollClock(const api::ReplicaStatus& status, Micros now);
-  /// Logs the peers that have become silent and the links that work one way. It ignores the peers
-  /// in `left_out`, and reports no silence until the cluster has formed. `now` is the replica's time.
+  /// Logs silent peers and one-way links, except for the peers in `ignored`. Reports no silence
+  /// until the cluster has formed. `now` is on the replica's clock.
   void PollLinks(bool is_formed, const std::vector<NodeId>& left_out, Micros now);
 
-  /// Appends a note for each link that works one way.
   void AddLinkNotes(std::vector<std::string>* notes) const;
-  /// Appends the warnings about the certificates, the disk and the clock.
   void AddHostNotes(std::vector<std::string>* notes) const;
   /// Sets the metrics of the disk and the scrub.
   void SetMetrics(Metrics* metrics);

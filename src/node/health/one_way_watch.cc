@@ -21,7 +21,7 @@ bool OneWayWatch::Look(const Link& link, Micros now) {
     seen.since = now;
   }
   seen.heard_once = seen.heard_once || link.hears;
-  // A node that was heard before knows this one's address: it hangs, or is paused.
+  // A peer that was heard before knows this node's address, so it is hung or paused.
   const bool is_odd = link.hears ? !link.reaches : link.reaches && !seen.heard_once;
   const bool was_one_way = std::exchange(seen.one_way, is_odd && now - seen.since >= kOneWayAfter);
   if (was_one_way || !seen.one_way ||

@@ -1,6 +1,6 @@
 #pragma once
-// Finds the links that work in one direction only. Each node dials the other, so a node that has moved is
-// still heard, while the others dial its old address. Neither end would otherwise say why it waits.
+// Detects peer links that work in only one direction. Nodes dial each other, so a node that has
+// moved can still send, while its peers dial its old address. Nothing else logs the cause.
 
 #include <map>
 #include <optional>
@@ -17,25 +17,25 @@ class OneWayWatch {
 
   struct Link {
     NodeId node = 0;
-    bool hears = false;    ///< Frames of that node arrive.
-    bool reaches = false;  ///< This node has a connection to it.
+    bool hears = false;    ///< Messages from the peer arrive.
+    bool reaches = false;  ///< This node has a connection to the peer.
   };
-  /// Call it often. Returns whether the link is to be logged now, which is once a minute at most.
+  /// Returns true if a warning about the link is due, at most once a minute. Call it often.
   bool Look(const Link& link, Micros now);
-  /// This node expects nothing of `node`.
+  /// Stops monitoring the link to `node`.
   void Forget(NodeId node) { links_.erase(node); }
 
-  /// The nodes whose links have worked one way for a while, ascending.
+  /// Returns the peers whose links have been one-way for a while, in ascending order.
   [[nodiscard]] std::vector<NodeId> nodes() const;
-  /// A sentence with what to do. `addresses`: where the node is dialled. `update_helps`: the advice is
-  /// `cairn member update`, and not a new cluster file. Requires: the node is among nodes().
+  /// Returns the warning with advice: to run `cairn member update` if `update_helps`, or else to
+  /// edit the cluster files. `addresses` is where `node` is dialed. Requires: `node` is in nodes().
   [[nodiscard]] std::string Describe(NodeId node, const std::string& addresses,
                                      bool update_helps) const;
 
  private:
   struct Seen {
     Link link = {};
-    Micros since = 0;  // it has been like that
+    Micros since = 0;  // When `link` last changed.
     bool heard_once = false;
     bool one_way = false;
     std::optional<Micros> logged_at = std::nullopt;

@@ -7,11 +7,10 @@
 namespace cairn::node {
 namespace {
 
-/// A shorter silence may only mean a busy machine. The first contact may take longer, because the
-/// nodes of a cluster are started one after the other.
+/// A shorter silence may only mean a busy machine. The first contact may take longer, because nodes
+/// are started one after another.
 constexpr Micros kSilence = kSecond;
 constexpr Micros kFirstSilence = 5 * kSecond;
-/// Between two reports of silence of one node.
 constexpr Micros kRest = 60 * kSecond;
 
 double Seconds(Micros duration) { return static_cast<double>(duration) / kSecond; }

@@ -1,6 +1,6 @@
 #pragma once
-// Log lines about the other nodes: one when a node falls silent, and one when it is heard again.
-// The number of lines stays small, however often a link comes and goes.
+// Produces a log line when a peer falls silent, and another when it is heard again. The lines are
+// rate-limited, so a flapping link does not flood the log.
 
 #include <map>
 #include <optional>
@@ -12,20 +12,19 @@ namespace cairn::node {
 
 class PeerWatch {
  public:
-  /// `hears`: whether this node hears `node` at `now`. Call it often. Returns a sentence if there
-  /// is news.
+  /// Records whether this node `hears` the peer, and returns any line to log. Call it often.
   std::optional<std::string> Look(NodeId node, bool hears, Micros now);
-  /// This node ignores `node` on purpose, so its silence is no news.
+  /// Stops monitoring `node`, whose silence is expected.
   void Forget(NodeId node) { nodes_.erase(node); }
 
  private:
   struct Seen {
     bool heard_once = false;
     bool hears = false;
-    bool reported = false;   // as silent
-    Micros last_heard = 0;   // before the first time: when the watch began
-    Micros reported_at = 0;  // 0: never
-    int unreported = 0;      // silences since the last line
+    bool reported = false;   // The current silence was logged.
+    Micros last_heard = 0;   // Initially when monitoring began.
+    Micros reported_at = 0;  // 0 means never.
+    int unreported = 0;      // Silences since the last log line.
   };
   std::map<NodeId, Seen> nodes_;
 };

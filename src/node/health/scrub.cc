@@ -40,7 +40,7 @@ Scrub::~Scrub() {
 
 void Scrub::SetTop(const paxos::Log& log) {
   const Slot durable = ledger_->head().decided;
-  // If the block is no longer in memory, the next pass begins where the last one did.
+  // If the block is no longer in memory, the next pass starts where the last one did.
   if (const BlockPtr block = log.At(durable)) {
     const std::lock_guard lock(mutex_);
     top_ = durable;
@@ -134,11 +134,11 @@ void Scrub::VerifyBase(const storage::CheckpointProgress& goes_on) {
   if (file == nullptr) {
     return;
   }
-  // An older base stays on the disk for as long as this thread reads it.
+  // Stop if the base moves, because the old file stays on the disk while this thread reads it.
   Status status = file->Verify(
       [&](std::size_t bytes) { return goes_on(bytes) && base_->slot() == file->index()->slot(); });
   if (status.code() == Code::kIntegrity) {
-    // The damage may also lie around the parts, and this node has those bytes in memory.
+    // The damage may be outside the parts, in the index, which this node still has in memory.
     spdlog::warn(status.message());
     status = file->RewriteIndex();
   }
@@ -161,7 +161,7 @@ bool Scrub::WalkChain(Slot top, const Hash& hash) {
       if (!Judge(false, checked.problem)) {
         return false;
       }
-      first = *checked.highest_bad;  // the blocks below may be damaged: check them again
+      first = *checked.highest_bad;  // The blocks below may be damaged too, so check them again.
       known.reset();
     }
     verified_ += last - first + 1;

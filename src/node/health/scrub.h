@@ -1,10 +1,9 @@
 #pragma once
-// The scrub: a thread that slowly reads and verifies the whole chain, the indexes of its tables,
-// the file of its base and the state's files, again and again. The first pass after a start is
-// faster, because the start itself has read only what was written last. A pass goes from the newest
-// block down, so that each block is checked against the hash that the block above names. It ends at
-// the base, whose file remembers its damaged parts: the running node fetches them
-// (checkpoints/checkpointer.h).
+// A background thread that slowly and repeatedly verifies the whole chain, the indexes of the
+// ledger's tables, the base's file and the state's files. The first pass is faster, because startup
+// reads only the newest data. A pass walks from the newest block down to the base, so each block is
+// checked against the parent hash in its successor. The base's file tracks its own damaged parts,
+// which the running node fetches again (node/checkpoints/checkpointer.h).
 
 #include <atomic>
 #include <condition_variable>
@@ -24,51 +23,50 @@ namespace cairn::node {
 
 class Scrub {
  public:
-  /// Damage of the state's files or, if not `of_state`, of the ledger. `problem` is a sentence.
+  /// Corruption in the state's files if `in_state`, or else in the ledger.
   struct Damage {
     bool of_state = false;
     Status problem;
   };
-  /// Begins at once. Ledger, state and `base`, which may be null, must outlive it. `log`: as for SetTop;
-  /// its first block must be decided and on the disk.
+  /// Starts the thread. `ledger`, `state` and `base`, which may be null, must outlive this object.
+  /// `log` is as for SetTop, and its first block must be decided and durable.
   Scrub(const storage::Ledger* ledger, const storage::State* state, const paxos::Log& log,
         double rest_seconds = kScrubRestSeconds, const storage::BaseFile* base = nullptr);
   ~Scrub();
   Scrub(const Scrub&) = delete;
   Scrub& operator=(const Scrub&) = delete;
 
-  /// The next pass begins at the newest block that the disk holds as decided, because no later
-  /// commit changes that block. The log may be ahead of the disk; it only supplies the block's
-  /// hash. Must be called by the thread that commits.
+  /// Makes the next pass start at the newest block that is durably decided, because no later commit
+  /// changes that block. `log` may be ahead of the disk; it supplies only the block's hash. Call it
+  /// on the thread that commits.
   void SetTop(const paxos::Log& log);
-  /// Blocks that the current pass has verified; blocks that it has to verify; passes completed.
+  /// Return the progress of the current pass in blocks, and the number of completed passes.
   [[nodiscard]] Slot verified() const { return verified_; }
   [[nodiscard]] Slot all() const { return all_; }
   [[nodiscard]] std::uint64_t passes() const { return passes_; }
-  /// Returns the damage that the scrub has found, once; its thread has ended by then. Otherwise returns
-  /// what any other reader of the ledger has met.
+  /// Returns the corruption that the scrub has found, only once; the scrub stops when it finds any.
+  /// Otherwise returns the corruption that another reader of the ledger has found.
   std::optional<Damage> TakeDamage();
-  /// What could not be read since the last pass that read everything, without proof of damage: a
-  /// file that can't be opened, a disk that fails. The next pass tries again.
+  /// Returns the last read error that does not prove corruption, such as a file that can't be
+  /// opened. The next pass retries, and a pass without errors clears the result.
   [[nodiscard]] std::optional<Status> trouble() const;
 
  private:
   void Run();
-  /// False: the thread must end.
+  // The methods that return bool return false if the thread must exit.
   bool Pass();
   bool WalkChain(Slot top, const Hash& hash);
   void VerifyBase(const storage::CheckpointProgress& goes_on);
-  /// Records the problem. False if it is damage: the thread must end.
+  /// Records a read error or corruption. Corruption ends the thread.
   bool Judge(bool of_state, const Status& problem);
-  /// Rests after a piece of work that began then: limits both bytes per second and the share of a
-  /// core. False: the thread must end.
+  /// Sleeps after work that started at `began`, to limit both bytes per second and CPU share.
   bool Rest(std::size_t bytes, Micros began);
   bool Pause(double seconds);
 
   const storage::Ledger* ledger_;
   const storage::State* state_;
   const storage::BaseFile* base_;
-  const double rest_seconds_;  // Between two passes.
+  const double rest_seconds_;
   std::atomic<Slot> verified_ = 0;
   std::atomic<Slot> all_ = 0;
   std::atomic<std::uint64_t> passes_ = 0;

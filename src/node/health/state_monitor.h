@@ -1,6 +1,6 @@
 #pragma once
-// The node's part in the comparison of states (core/replica/state_comparison.h). It hashes the state when the
-// replica asks for that, and reports differences in the log and in the status.
+// Does the node's I/O for comparing states between nodes (core/replica/state_comparison.h). It
+// hashes the state when the replica asks, and reports differences in the log and the status.
 
 #include <memory>
 #include <string>
@@ -13,15 +13,15 @@ namespace cairn::node {
 
 class StateMonitor {
  public:
-  /// Owns neither argument.
+  /// The pointers are not owned.
   StateMonitor(replica::StateComparison* comparison, storage::State* state)
       : comparison_(comparison), state_(state) {}
 
   /// Carries out Effects::hash_state.
   void BeginHashing() { hasher_ = std::make_unique<storage::StateHasher>(state_); }
-  /// Call it once a tick. Returns kIntegrity if the hashing has found the state damaged.
+  /// Advances the hashing. Returns kIntegrity if the state is corrupt. Call it once per tick.
   [[nodiscard]] Status Poll();
-  /// Whether the loop should tick often.
+  /// Returns true while the hashing needs frequent ticks.
   [[nodiscard]] bool AwaitsTicks() const { return hasher_ != nullptr && hasher_->is_copying(); }
   void Describe(api::StatusReport* report) const;
 

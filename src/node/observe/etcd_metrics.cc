@@ -25,8 +25,8 @@ std::uint64_t LessOrZero(std::uint64_t from, std::uint64_t less) {
   return from - std::min(from, less);
 }
 
-/// About the bytes that would come back if the cluster pruned what its clients have compacted. None if it
-/// prunes by itself: then there is nothing for an operator to do. All revisions are taken to be of one size.
+/// Estimates the bytes that pruning the compacted revisions would free, assuming that all revisions
+/// have the same size. Returns 0 if pruning is automatic, as the operator need not act then.
 std::uint64_t ReclaimableBytes(const api::StatusReport& report, const EtcdMetrics::Beside& beside) {
   if (report.replica.policy.kind != RetentionPolicy::Kind::kAll ||
       beside.compacted <= beside.pruned || beside.revision < beside.compacted) {
@@ -37,12 +37,13 @@ std::uint64_t ReclaimableBytes(const api::StatusReport& report, const EtcdMetric
   const api::DiskUse& disk = report.disk;
   const auto blocks = static_cast<std::uint64_t>(share * static_cast<double>(disk.ledger));
   return LessOrZero(blocks,
-                    LessOrZero(disk.live, disk.checkpoints));  // A checkpoint replaces them.
+                    // A checkpoint replaces the pruned blocks.
+                    LessOrZero(disk.live, disk.checkpoints));
 }
 
 std::size_t CountOpenDescriptors() {
   constexpr char kFolder[] = "/proc/self/fd";
-  // Linux tells the number as the size of the folder since 6.2.
+  // Since Linux 6.2, the size of this directory is the number of descriptors.
   if (struct stat folder{}; ::stat(kFolder, &folder) == 0 && folder.st_size > 0) {
     return static_cast<std::size_t>(folder.st_size);
   }
@@ -83,7 +84,7 @@ void EtcdMetrics::Set(const api::StatusReport& report, const Beside& beside) {
 }
 
 double EtcdMetrics::ProcessStartTime() {
-  // Field 22 is the start in clock ticks since the boot. Field 2 is a name in parentheses, and may have spaces.
+  // Field 22 is the start in clock ticks since boot. Field 2, in parentheses, may contain spaces.
   std::string field;
   std::getline(std::ifstream("/proc/self/stat"), field);
   std::istringstream fields(field.substr(field.rfind(')') + 1));

@@ -1,7 +1,7 @@
 #pragma once
-// The series of a node that etcd's dashboard and alert rules read, but for those of calls
-// (node/door/etcd/call_counts.h). Many are figures of metrics.h under another name; this class keeps the others.
-// As there, the loop writes and any thread may read.
+// The metrics that etcd's dashboard and alert rules read, except those about gRPC calls
+// (node/door/etcd/call_counts.h). Many are values of metrics.h under etcd's names; this class
+// stores the rest. The event loop writes, and any thread may read.
 
 #include <array>
 #include <atomic>
@@ -22,52 +22,51 @@ namespace cairn::node {
 
 class EtcdMetrics {
  public:
-  /// What the report of a node does not say.
+  /// The inputs that the status report lacks.
   struct Beside {
     std::size_t open_writes = 0;
-    std::uint64_t free = 0;  ///< Bytes on the disk.
-    std::uint64_t kept = 0;  ///< Those of them that the node keeps for its next checkpoint.
+    std::uint64_t free = 0;  ///< On the disk.
+    std::uint64_t kept = 0;  ///< Checkpointer::ExtraReserve.
     Revision revision = 0;
     Revision compacted = 0;
-    Revision pruned = 0;  ///< Of the store at the newest agreed checkpoint.
+    Revision pruned = 0;  ///< The revision at the newest agreed checkpoint.
     std::uint64_t keys = 0;
   };
-  /// The number by which clients of etcd know a member (node/door/etcd/port.h).
+  /// Returns the ID by which etcd clients know a member (node/door/etcd/port.h).
   using MemberId = std::function<std::uint64_t(NodeId node, Slot admitted)>;
 
   EtcdMetrics(std::shared_ptr<const Metrics> own, MemberId member_id)
       : own_(std::move(own)), member_id_(std::move(member_id)) {}
 
-  // The loop's.
+  // Only the event loop may call these setters.
   void Set(const api::StatusReport& report, const Beside& beside);
-  /// Takes the counts of applied operations.
+  /// Copies the counts of applied operations.
   void Set(const kv::StateMachine& machine);
   void Set(NodeId peer, const net::PeerTraffic& traffic);
-  /// A heartbeat has come, which may echo one of this node. `began`: this life of the node. Both times are
-  /// by the replica's clock.
+  /// Records a round trip if the heartbeat echoes one that this node has sent since `began`, the
+  /// start of this process. Both times are on the replica's clock.
   void Heard(NodeId peer, const paxos::Heartbeat& beat, Micros began, Micros now);
-  /// Decided blocks were applied to the state.
   void Applied(Micros took) { applies_.Note(took); }
 
-  /// The size at which the node's data would leave no room for new blocks, in bytes.
+  /// Returns the data size in bytes at which the node would stop accepting new blocks.
   [[nodiscard]] std::uint64_t quota() const { return quota_; }
-  /// In Prometheus' text format.
+  /// Returns the metrics in Prometheus' text format.
   [[nodiscard]] std::string Text() const;
 
  private:
   static constexpr std::uint64_t kFirstMicros = 16;
   using Number = std::atomic<std::uint64_t>;
   struct Peer {
-    Number id = 0;  // 0: it has no series
+    Number id = 0;  // 0 if the peer has no series.
     std::atomic<bool> up = false;
     Number sent = 0;
     Number received = 0;
     Number unsent = 0;
     text::Distribution round_trips{kFirstMicros, kSecond};
-    Micros last_beat = 0;  // the loop's
+    Micros last_beat = 0;  // Used only by the event loop.
   };
 
-  /// In seconds since 1970.
+  /// Returns seconds since 1970.
   static double ProcessStartTime();
   void AddServer(text::Exposition* all) const;
   void AddPeers(text::Exposition* all) const;

@@ -1,6 +1,6 @@
 #pragma once
-// Owns the parts that log a node's events: changes of the members, of the cluster version and of
-// the leader, and the steps of a restart. They find the events by comparing one tick with the next.
+// Owns the loggers of a node's events: changes of the members, the cluster version and the leader,
+// and the steps of a restart. They detect events by comparing each tick with the previous one.
 
 #include <functional>
 
@@ -16,13 +16,13 @@ class EventLog {
   using StatusCallback = std::function<void(const api::ReplicaStatus&)>;
 
   /// The pointers are not owned. `durable` must still have its recovered blocks. `on_status` gets
-  /// the status in each Poll, for the fields of the log. All times are the replica's.
+  /// the status in each Poll. All times are on the replica's clock.
   EventLog(const replica::Replica* replica, const DurableState* durable, StatusCallback on_status,
            Micros now);
 
   /// Call it after the replica has handled the message.
   void OnMessage(const replica::Inbound& inbound) { recovery_.NoteMessage(inbound); }
-  /// Logs what has changed since the last call. Call it in each tick.
+  /// Logs what has changed since the last call. Call it once per tick.
   void Poll(const api::ReplicaStatus& status, Micros now);
 
  private:

@@ -1,5 +1,5 @@
 #pragma once
-// Logs the changes of the members, a line for each, by comparing one table with the next.
+// Logs a line for each membership change, by comparing each table of members with the previous one.
 
 #include <functional>
 #include <string>
@@ -13,10 +13,10 @@ namespace cairn::node {
 
 class MemberNews {
  public:
-  /// `say` is called at a bounded rate, because a node that catches up passes all changes of the past.
+  /// `log` is rate-limited, because a node that catches up replays all past changes.
   explicit MemberNews(std::function<void(const std::string&)> say) : limiter_(std::move(say)) {}
 
-  /// Call it often. The first table is no news.
+  /// Logs the changes since the last call. The first table is not logged. Call it often.
   void Look(const Members& members);
 
  private:
@@ -24,7 +24,7 @@ class MemberNews {
 
   net::WarnLimiter limiter_;
   Members known_;
-  // Logged when the change is done. Until then their votes may be lost with the leader.
+  // Logged only when the change is done, because until then it may be lost with the leader.
   std::vector<NodeId> new_voters_;
 };
 

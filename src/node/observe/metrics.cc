@@ -28,7 +28,7 @@ struct Row {
   const char* type;
   const char* name;
   const char* help;
-  text::Label label = {};  ///< Rows of one name follow each other.
+  text::Label label = {};  ///< Rows with the same name must be adjacent.
 };
 
 constexpr auto kRows = std::to_array<Row>({
@@ -212,7 +212,6 @@ constexpr std::array<PeerMetric, 5> kPeerMetrics = {{
 
 constexpr std::array kAskedNames = {"write", "read", "lease"};
 
-/// True only of a node whose loop turns.
 bool NeedsTheLoop(Figure figure) {
   return figure == Figure::kIsLeader || figure == Figure::kHasQuorum || figure == Figure::kReady;
 }

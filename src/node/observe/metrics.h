@@ -1,7 +1,6 @@
 #pragma once
-// What a node measures of itself, for Prometheus. The loop writes, and any thread may read at any
-// time: each number is an atomic with one writer, so nobody waits for anybody. Text renders all of
-// them; metrics.cc has the table of names.
+// A node's Prometheus metrics; metrics.cc lists their names. The event loop writes, and any thread
+// may read at any time. Each value is an atomic with a single writer, so there are no locks.
 
 #include <array>
 #include <atomic>
@@ -16,7 +15,7 @@
 
 namespace cairn::node {
 
-/// Metrics with a single value. The rows of the table are in this order.
+/// The metrics that have a single value. Each has a row in the table in metrics.cc.
 enum class Figure : std::uint8_t {
   kIsLeader,
   kHasQuorum,
@@ -97,15 +96,14 @@ enum class Figure : std::uint8_t {
   kLast = kLongestTurn,
 };
 
-/// What clients ask for, as far as it is measured.
 using Asked = engine::RequestKind;
 
 class Metrics {
  public:
-  /// `directory`: the node's data directory, whose quarantine is counted.
+  /// `directory` is the node's data directory, in which quarantined entries are counted.
   explicit Metrics(std::string directory);
 
-  // The loop's.
+  // Only the event loop may call the methods that change values.
   void Set(Figure figure, auto value) {
     figures_.at(static_cast<std::size_t>(figure))
         .store(static_cast<double>(value), std::memory_order_relaxed);
@@ -114,32 +112,30 @@ class Metrics {
     auto& value = figures_.at(static_cast<std::size_t>(figure));
     value.store(value.load(std::memory_order_relaxed) + more, std::memory_order_relaxed);
   }
-  /// Sets the figures that the report has, and drops the rows of peers to which it has no link.
+  /// Sets the metrics that the report contains, and drops the series of peers that it lacks.
   void Set(const api::StatusReport& report);
-  /// What is known of another node.
   struct Peer {
     bool up = false;
-    Slot behind = 0;        ///< Decided blocks that it lacks.
-    Micros round_trip = 0;  ///< 0: not measured.
-    Slot fetched = 0;       ///< Blocks that it has sent in this life.
+    Slot behind = 0;        ///< Decided blocks that the peer lacks.
+    Micros round_trip = 0;  ///< 0 if not measured.
+    Slot fetched = 0;       ///< Blocks fetched from the peer since this process started.
   };
   void Set(NodeId peer, const Peer& known);
-  /// Counts won elections and changes of the leader. `won` is the last ballot that this node has won.
+  /// Counts won elections and leader changes. `won` is the last ballot that this node has won.
   void CountElections(const Ballot& won, NodeId leader);
-  /// A request was answered after this time.
   void Answered(Asked what, Code code, Micros took);
   void Synced(Micros took) { sync_.Note(took); }
   void Stored(std::size_t requests, std::size_t bytes) {
     block_requests_.Note(requests);
     block_bytes_.Note(bytes);
   }
-  /// The loop has ended a turn, which took so much processor time.
+  /// Records the end of a turn. `took` is CPU time.
   void Turned(Micros took);
 
-  /// All metrics in Prometheus' text format, version 0.0.4. Any thread may call it. While the loop
-  /// hangs (api/readiness.h), the node does not count as leader, ready, or in touch with anybody.
+  /// Returns all metrics in Prometheus' text format 0.0.4. While the loop is stalled
+  /// (api/readiness.h), the node is reported as not leading, not ready and connected to no peer.
   [[nodiscard]] std::string Text() const;
-  // Single values of that text.
+  /// Returns the value that Text would show.
   [[nodiscard]] double Get(Figure figure) const;
   [[nodiscard]] bool Hangs() const;
   [[nodiscard]] std::uint64_t answers(Asked what, Code code) const {
@@ -161,7 +157,7 @@ class Metrics {
   std::array<std::atomic<double>, static_cast<std::size_t>(Figure::kLast) + 1> figures_{};
   struct PeerRow {
     std::atomic<bool> exists = false;
-    std::array<std::atomic<double>, 5> values{};  // in the order of the table
+    std::array<std::atomic<double>, 5> values{};  // In the order of kPeerMetrics.
   };
   std::array<PeerRow, kMaxNodes + 1> peers_{};
   std::array<std::array<std::atomic<std::uint64_t>, kCodes>, kAsked> answers_{};

@@ -14,24 +14,24 @@
 namespace cairn::node {
 namespace {
 
-/// A node that had no leader for a shorter time was not away: leaders change.
+/// A shorter time without a leader is an ordinary leader change, and not an absence.
 constexpr Micros kAway = kSecond;
-/// Blocks. A node that is further behind is reported as catching up, whatever the reason.
+/// A node that lacks this many blocks is reported as catching up, whatever the reason.
 constexpr Slot kFarBehind = 2 * kRecentBlocks;
-/// The first line waits this long to learn which nodes send the blocks.
+/// The first line waits up to this long to learn which peers send the blocks.
 constexpr Micros kFirstBlocks = kSecond;
 constexpr Micros kProgressEvery = 5 * kSecond;
 
 std::string Blocks(Slot count) { return text::Plural(count, "block"); }
 
-/// "block 5", "blocks 5 to 9".
+/// Returns, for example, "block 5" or "blocks 5 to 9".
 std::string Range(Slot first, Slot last) {
   return first == last ? fmt::format("block {}", last)
                        : fmt::format("blocks {} to {}", first, last);
 }
 
-/// Returns the nodes whose count has grown. If there are none, the leader: it sends
-/// a follower the few blocks that it lacks.
+/// Returns the peers whose fetch count has grown. If there are none, returns the leader, which
+/// sends a follower the few blocks that it lacks.
 std::vector<NodeId> Sources(const std::map<NodeId, Slot>& before, const News::Facts& facts) {
   std::vector<NodeId> nodes;
   for (const auto& [node, count] : facts.fetched) {
@@ -106,7 +106,7 @@ void News::LookAtDistance(const Facts& facts, Micros now) {
   }
   if (status.leader == 0) {
     if (!away_since_) {
-      // A start counts as a return, however short the node was away.
+      // A process start counts as an absence, however short the downtime was.
       away_since_ = began_ ? now : now - std::min(now, kAway);
       away_tip_ = status.tip;
       fetched_ = facts.fetched;
@@ -135,7 +135,7 @@ void News::TellOfReturn(const Facts& facts, Micros now) {
   const std::vector<NodeId> senders = Sources(fetched_, facts);
   const std::string sources = senders.empty() ? "" : " from " + text::NodesText(senders);
   const system::LogPeer about{OnlyNode(senders)};
-  // The status knows the goal only from linked nodes: it falls when links are lost.
+  // `status.goal` comes only from connected peers, so it drops when links are lost.
   return_->goal = status.leader != 0 ? status.goal : std::max(return_->goal, status.goal);
   if (status.tip >= return_->goal) {
     const bool is_repeated = facts.is_recovering && return_->said_at == 0;
@@ -151,12 +151,12 @@ void News::TellOfReturn(const Facts& facts, Micros now) {
     return;
   }
   if (status.tip >= status.goal) {
-    return;  // no node that has the blocks is linked now
+    return;  // No peer that has the blocks is connected.
   }
   const Slot behind = status.goal - status.tip;
   if (return_->said_at == 0) {
     if (facts.fetched == fetched_ && took < kFirstBlocks) {
-      return;  // the senders will be known in a moment
+      return;  // The senders will be known soon.
     }
     Tell(fmt::format("is {} behind, at {} of {}, and fetches them{}",
                      Blocks(status.goal - return_->from), return_->from, status.goal, sources));
@@ -207,7 +207,7 @@ void News::LookAtWho(const Facts& facts) {
            facts.who.at(node) == facts.confirmed.at(node);
   };
   if (facts.who != who_) {
-    // A node that has lost its disk replays the readmissions of the past.
+    // A node that has lost its disk replays past readmissions, which are not logged.
     const bool replays = facts.who.contains(self) && !votes(self);
     for (const auto& [node, incarnation] : std::exchange(who_, facts.who)) {
       if (!who_.contains(node)) {

@@ -14,10 +14,11 @@
 namespace cairn::node {
 namespace {
 
-/// How long the report waits for a leader before it says so, and for the leader's undecided blocks.
+/// How long to wait for a leader before logging that there is none, and for the leader's undecided
+/// blocks to be decided.
 constexpr Micros kRecoveryWait = 2 * kSecond;
 
-/// Names the slots above `after`, up to `last`.
+/// Formats the slots in (after, last].
 std::string SlotsAfter(Slot after, Slot last) {
   return after + 1 == last ? fmt::format("slot {}", last)
                            : fmt::format("slots {} to {}", after + 1, last);
@@ -108,7 +109,7 @@ void RecoveryReport::NoteMessage(const replica::Inbound& inbound) {
 void RecoveryReport::FollowLog() {
   const paxos::Log& log = replica_.acceptor().log();
   for (; !undecided_.empty() && kept_ < log.decided(); ++kept_) {
-    // Only a message replaces a block, and the new block is still in memory right after that message.
+    // Only a message can replace a block, and right after it the new block is still in memory.
     if (kept_ + 1 >= log.first() && !log.Has(kept_ + 1, undecided_.front())) {
       undecided_.clear();
       break;

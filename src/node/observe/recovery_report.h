@@ -1,7 +1,7 @@
 #pragma once
-// Explains a restart in four log lines: what the disk held, what was replayed, which decisions were missed,
-// and that the node votes again. A node with a new directory logs them only if the chain shows that it had
-// another one before. The report only observes the replica.
+// Explains a restart in four log lines: what the disk held, what was replayed, which decisions were
+// missed, and that the node votes again. A node with a new directory logs them only if the chain
+// shows that it had another one before. The report only observes the replica.
 
 #include <deque>
 #include <map>
@@ -16,12 +16,13 @@ namespace cairn::node {
 
 class RecoveryReport {
  public:
-  /// The pointers are not owned. `durable` must still have its recovered blocks. All times are the replica's.
+  /// The pointers are not owned. `durable` must still have its recovered blocks. All times are on
+  /// the replica's clock.
   RecoveryReport(const replica::Replica* replica, const DurableState* durable, Micros now);
 
   /// Call it after the replica has handled the message.
   void NoteMessage(const replica::Inbound& inbound);
-  /// Logs the lines that have become true.
+  /// Logs the steps that have completed since the last call.
   void Poll(const api::ReplicaStatus& status, Micros now);
   /// Returns true from a restart until the last of the four lines is logged.
   [[nodiscard]] bool is_running() const { return is_restart_ && step_ != Step::kDone; }
@@ -46,10 +47,10 @@ class RecoveryReport {
   bool was_learner_ = false;
   bool logged_wait_ = false;
   bool logged_install_ = false;
-  Slot kept_;                   // the blocks on the disk up to this slot are decided
-  std::deque<Hash> undecided_;  // the blocks on the disk after kept_
+  Slot kept_;                   // The blocks found on disk up to this slot are decided.
+  std::deque<Hash> undecided_;  // The blocks found on disk after that slot.
   std::optional<Goal> goal_;
-  std::map<NodeId, std::pair<Slot, Slot>> sent_;  // the lowest and highest slot from each peer
+  std::map<NodeId, std::pair<Slot, Slot>> sent_;  // The range of slots from each peer.
 };
 
 }  // namespace cairn::node

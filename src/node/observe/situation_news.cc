@@ -44,7 +44,7 @@ void SituationNews::LogStuckLinks(const api::StuckLinks& links) {
   }
   if (!peers.empty()) {
     const system::LogPeer about{OnlyNode(peers)};
-    said_ = api::Describe(links);  // The situation may be the same sentence.
+    said_ = api::Describe(links);  // The summary may be the same text; don't log it twice.
     spdlog::warn(said_);
   }
 }

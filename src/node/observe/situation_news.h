@@ -1,6 +1,7 @@
 #pragma once
-// Picks the sentences about a node's situation that go into its log. During a handover every node is
-// without a leader for a moment, while it hears all voters. That is news only if it lasts.
+// Logs the one-line summary of a node's situation (api::ReplicaStatus::words) when it changes.
+// During a handover, every node briefly has no leader although it hears all voters. That situation
+// is logged only if it lasts.
 
 #include <optional>
 #include <string>
@@ -11,20 +12,20 @@ namespace cairn::node {
 
 class SituationNews {
  public:
-  /// Whether to log `status.words` now. Call it often; `now` is monotonic.
+  /// Returns true if the summary should be logged now. Call it often. `now` is monotonic.
   [[nodiscard]] bool Look(const api::ReplicaStatus& status, Micros now);
-  /// Logs the sentences that Look picks. Every start and election passes through situations such as "no
-  /// majority", so a terminal shows only those that last. A log file gets them all. It also logs each
-  /// change of the stuck links.
+  /// Logs the summary if ShouldLog is true, and each change of the stuck links. Every start and
+  /// election passes through situations such as "no majority", so a terminal shows only those that
+  /// last. A log file gets them all.
   void Log(const api::ReplicaStatus& status, bool is_recovering, Micros now);
 
  private:
   void LogStuckLinks(const api::StuckLinks& links);
 
   std::string said_;
-  api::StuckLinks stuck_;               // as last logged
-  std::optional<Micros> led_at_;        // when the node last knew a leader
-  std::optional<Micros> hidden_since_;  // since when a terminal has not shown the situation
+  api::StuckLinks stuck_;               // As last logged.
+  std::optional<Micros> led_at_;        // When the node last had a leader.
+  std::optional<Micros> hidden_since_;  // Since when the terminal has hidden the situation.
 };
 
 }  // namespace cairn::node

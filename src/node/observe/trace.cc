@@ -17,20 +17,19 @@ namespace {
 using api::TraceEvent;
 using api::TraceVerb;
 
-/// Events of one kind that are kept per second: more than anybody reads.
+/// The limit for each kind of event, which is more than a person can read.
 constexpr std::uint64_t kKeptASecond = 1000;
-/// Events that are kept in total: all kinds for two seconds.
+/// Enough for two seconds of all kinds.
 constexpr std::size_t kMostKept = 10 * kKeptASecond;
-/// A client that has not called for this long has gone.
 constexpr Micros kClientPatience = 3 * kSecond;
-/// Changes of the state that no hook reports, such as a silent link, appear after at most this time.
+/// State changes that no hook reports, such as a silent link, appear within this time.
 constexpr Micros kStateInterval = 50'000;
 constexpr std::uint64_t kFirstEventNumber = 2;
 
-/// The verb of a message, by its place in replica::Message. The events within a node stand between
-/// the first messages and the later ones.
+/// Returns the event type of the message with this index in replica::Message. In the enum, the
+/// node's local events sit between the earlier and the later messages.
 constexpr TraceVerb VerbOfMessage(std::size_t place) {
-  // Released clients refuse new verbs, so the messages for statements appear as those for heads.
+  // Released clients reject unknown types, so the messages for statements reuse those for heads.
   if (constexpr std::size_t kCount = std::variant_size_v<replica::Message>; place + 2 >= kCount) {
     return place + 2 == kCount ? TraceVerb::kAskHead : TraceVerb::kCosigned;
   }
@@ -137,7 +136,7 @@ void Trace::Watch(std::uint32_t kinds, std::uint32_t console_kinds) {
   console_kinds_ = console_kinds;
   if (kinds_ == 0) {
     decided_ = replica_->acceptor().log().decided();
-    ++last_;  // stands for the unknown events from the time when nobody watched
+    ++last_;  // Leaves a gap for the events that were not recorded.
   }
   SetKinds();
 }
@@ -172,7 +171,7 @@ void Trace::NoteReply(const engine::ReturnAddress& to, const api::ReplyBody& bod
   const auto id = open_.extract({to.port, to.connection, to.call_id});
   const auto* const answer = std::get_if<api::Answer>(&body);
   if (!id.empty() && answer != nullptr && Admits(TraceVerb::kReply)) {
-    // The native port is the first. The others retry a write for their clients.
+    // Port 0 is the native port. The other ports retry writes for their clients.
     const bool is_retried = to.port != 0 && !api::Transmissions(/*write=*/true).Settles(*answer);
     Keep({.verb = TraceVerb::kReply,
           .detail = ReplyDetail(id.mapped(), *answer, is_awaited, is_retried)});
@@ -209,7 +208,7 @@ void Trace::NoteApplied() {
   }
   const Slot first = std::exchange(applied_, machine.applied()) + 1;
   for (const BlockPtr& block : NewestBlocks(replica_->acceptor().log(), first, applied_)) {
-    // An unconditional put always changes its key, and the check reads the state.
+    // Skip blocks with an unconditional put, which always changes its key, to save reads.
     if (std::ranges::count(block->requests, Op::kPut, &Request::op) == 0 &&
         ChangedNoKey(*block, machine) && Admits(TraceVerb::kUnchanged)) {
       Keep({.verb = TraceVerb::kUnchanged, .detail = BlocksDetail({&block, 1})});
@@ -320,7 +319,7 @@ bool Trace::Admits(TraceVerb verb) {
     ++count.kept;
     return true;
   }
-  // The count follows at the end of the second, but a replay must know where the loss begins.
+  // The count is recorded at the end of the second, but a replay must know where the gap begins.
   if (++count.more == 1 && IsReplayed()) {
     Keep({.verb = TraceVerb::kGap});
   }
@@ -399,7 +398,7 @@ api::TracePart Trace::Tell(const api::TraceCall& call, const engine::ReturnAddre
     part.crash = crash_;
     part.crash_time = crash_time_;
   }
-  // The native port is the first. Any other port polls once for all its viewers.
+  // Port 0 is the native port. Any other port polls once for all its viewers.
   const std::uint64_t watcher = from.port == 0 ? from.connection : ~std::uint64_t{from.port};
   polled_until_[watcher] = part.crash.empty() ? now_ + kSecond : 0;
   std::erase_if(polled_until_, [this](const auto& each) { return each.second <= now_; });

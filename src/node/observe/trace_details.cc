@@ -13,7 +13,7 @@
 namespace cairn::node {
 namespace {
 
-/// The grid of disks shows at most this many slots.
+/// The web page shows at most this many slots of each disk.
 constexpr std::size_t kTracedBlocks = 8;
 constexpr std::size_t kTracedIds = 8;
 constexpr std::size_t kTracedHashDigits = 12;

@@ -1,8 +1,8 @@
 #pragma once
-// The JSON that trace events carry for a replay (api::kTraceReplay). docs/reference/http.md lists the fields.
+// Builds the JSON that trace events carry for a replay. docs/reference/http.md lists the fields.
 //
-// Only the event of a request has a key or a value, and the page shows each such event as a step. Replies and
-// blocks name requests by their IDs. So a saved recording contains no data that its steps don't show.
+// Only a request's event contains a key or a value, and the web page shows each such event as a
+// step. Replies and blocks refer to requests by ID. So a saved recording holds no hidden data.
 
 #include <span>
 #include <string>
@@ -16,10 +16,10 @@
 
 namespace cairn::node {
 
-/// All transmissions of a write have the same ID (R10).
+/// Returns the ID of a write, which is the same for all its transmissions (R10).
 [[nodiscard]] std::string RequestId(ClientId client, Sequence sequence);
 [[nodiscard]] std::string RequestDetail(const std::string& id, const Request& request);
-/// `is_retried`: the reply goes only to a port of the node, which then sends the write again.
+/// `is_retried` means that the reply goes only to a port of this node, which resends the write.
 [[nodiscard]] std::string ReplyDetail(const std::string& id, const api::Answer& answer,
                                       bool is_awaited, bool is_retried);
 [[nodiscard]] text::Json StateDetail(const api::StatusReport& report);
@@ -28,9 +28,9 @@ namespace cairn::node {
 [[nodiscard]] std::string SyncDetail(const replica::LedgerWrite& write);
 [[nodiscard]] std::string BlocksDetail(std::span<const BlockPtr> blocks);
 
-/// Returns the last of the blocks first..last, as far as the log has them and an event lists them.
+/// Returns the blocks in [first, last] that the log has, limited to the newest eight slots.
 [[nodiscard]] std::vector<BlockPtr> NewestBlocks(const paxos::Log& log, Slot first, Slot last);
-/// Returns true if the block is applied, has only puts, deletes and transactions, and changed no key.
+/// Returns true for an applied block of only puts, deletes and transactions that changed no key.
 [[nodiscard]] bool ChangedNoKey(const Block& block, const kv::StateMachine& machine);
 
 }  // namespace cairn::node

@@ -29,7 +29,7 @@ void TellOfStrangers(replica::Replica* replica, net::PeerNetwork* peers) {
             "directory away, and start it with the one that the chain knows, or with an empty one",
             stranger.node, at, incarnation);
         break;
-      case Kind::kRemoved:  // The network tells it (net/peers/farewells.h).
+      case Kind::kRemoved:  // The network notifies it (net/peers/farewells.h).
         spdlog::warn("node {} at {} was removed at slot {} and still runs: it may be switched off",
                      stranger.node, at, stranger.removed);
         break;
@@ -40,7 +40,7 @@ void TellOfStrangers(replica::Replica* replica, net::PeerNetwork* peers) {
             stranger.node, at, kFloorVersion);
         break;
       case Kind::kOtherEra:
-        if (stranger.era.IsZero()) {  // A program without eras learns only so that it is left out.
+        if (stranger.era.IsZero()) {  // A release without eras understands only this notice.
           peers->TellReplaced(stranger.node, stranger.incarnation);
         }
         spdlog::error(

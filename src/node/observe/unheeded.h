@@ -1,13 +1,13 @@
 #pragma once
-// Says why the replica does not heed a sender (core/replica/fencing/strangers.h): in the log, with the next step, and
-// to a replaced node itself.
+// Reports the peers whose messages the replica rejects (core/replica/fencing/strangers.h).
 
 #include "core/replica/replica.h"
 #include "net/peers/peer_network.h"
 
 namespace cairn::node {
 
-/// Takes the replica's strangers. Call it in each tick.
+/// Logs the reason and advice for each newly rejected peer, and notifies the peers that were
+/// replaced. Call it once per tick.
 void TellOfStrangers(replica::Replica* replica, net::PeerNetwork* peers);
 
 }  // namespace cairn::node

@@ -24,7 +24,7 @@ Status Access::Admit(engine::InboundCall* call) {
   const api::Caller& caller = *call->caller;
   const auto who = [&] { return "\"" + caller.name + "\" at " + call->remote; };
   if (write != nullptr) {
-    // Any put may be the retry of one that was made conditional before a reload, or at another node.
+    // Any put may retry a put that was made conditional before a reload, or on another node.
     const Op sent = write->request.op;
     if (api::AddAppendConditions(caller, &write->request) || !write->request.key.empty()) {
       call->address.unconditional_op = sent;
@@ -41,7 +41,8 @@ Status Access::Admit(engine::InboundCall* call) {
   } else if (std::holds_alternative<api::ManageCall>(call->body)) {
     commands_.Warn(who() + " manages the cluster");
   } else if (auto* trace = std::get_if<api::TraceCall>(&call->body)) {
-    trace->kinds &= caller.is_limited() ? ~api::kTraceReplay : ~0U;  // It has all clients' writes.
+    // A replay shows all clients' writes.
+    trace->kinds &= caller.is_limited() ? ~api::kTraceReplay : ~0U;
   } else if (auto* receipt = std::get_if<api::ReceiptCall>(&call->body)) {
     receipt->client = SessionOf(caller.author, receipt->client);
   } else if (write != nullptr) {

@@ -1,6 +1,6 @@
 #pragma once
-// Whether a client may have what it asks for, and as whom its writes enter the chain. If the links
-// have no keys, every client that the ports admit may do everything, and writes have no author.
+// Checks the permissions of client calls, and sets the author under which a write enters the chain.
+// Without keys, any client that connects may do anything, and writes have no author.
 
 #include <cstdint>
 #include <functional>
@@ -13,27 +13,26 @@ namespace cairn::node {
 
 class Access {
  public:
-  /// `say` gets a line for each refusal and each admin's command, at a bounded rate.
+  /// `log` gets a line for each denial and each admin command, at a limited rate.
   explicit Access(const std::function<void(const std::string&)>& say)
       : refusals_(say), commands_(say) {}
 
-  /// Denied if the client may not have this. Otherwise a write has its author, and its session, from
-  /// now on.
+  /// Returns kDenied if the client lacks permission. Otherwise sets a write's author and session.
   Status Admit(engine::InboundCall* call);
-  /// Reports the failure of a condition that Admit has added to an append as kDenied. Every answer to a write
-  /// must pass through here.
+  /// Changes the answer to kDenied if a condition that Authorize added to an append has failed.
+  /// Every answer to a write must pass through here.
   void TranslateAnswer(const engine::ReturnAddress& to, api::Answer* answer);
   [[nodiscard]] std::uint64_t denied() const { return denied_; }
 
  private:
   net::WarnLimiter refusals_;
-  net::WarnLimiter commands_;  // of its own: refusals must not hide them
+  net::WarnLimiter commands_;  // Separate, so that denials can't suppress these lines.
   std::uint64_t denied_ = 0;
 };
 
-/// The session of a client as the cluster knows it. So nobody can begin a session with the id of somebody
-/// else, and keep him out: that takes 2^64 tries. (A session that exists is its author's in any case, see
-/// core/kv/sessions.h.) Without an author it is the client's own id.
+/// Returns the session ID that the cluster uses for `client`: a hash of author and client ID, or
+/// `client` itself if there is no author. Locking out another author by taking its session ID first
+/// thus needs 2^64 tries. An existing session belongs to its author anyway (core/kv/sessions.h).
 [[nodiscard]] ClientId SessionOf(const Author& author, ClientId client);
 
 }  // namespace cairn::node

@@ -16,10 +16,10 @@ namespace cairn::node {
 namespace {
 
 constexpr std::size_t kBackupNoteBytes = 24;
-/// Small blocks cost a step of RocksDB each, whatever their bytes are.
+/// Each block costs a RocksDB iterator step, however small it is.
 constexpr std::size_t kMostBackupBlocks = 1024;
 constexpr Micros kBackupHoldTime = 60 * kSecond;
-/// Beyond this number, the backup that was silent for longest loses its hold.
+/// Beyond this number, the backup that has been idle longest stops holding the base.
 constexpr std::size_t kMostBackupHolds = 64;
 
 }  // namespace
@@ -108,12 +108,12 @@ Result<api::BackupPart> Backups::PiecesOfBase(const api::BackupCall& call) const
     if (part > call.first && bytes > kMaxCatchUpBytes) {
       break;
     }
-    // A part has 64 KiB and one row, so it is smaller than the largest block.
+    // A part has at most 64 KiB plus one row, so it is smaller than the largest block.
     const Result<std::string> read = bytes <= kMaxEncodedBlockBytes
                                          ? file->reader().ReadPart(part)
                                          : Status::Other("a part of the base exceeds a reply");
     if (!read.ok()) {
-      return Status::Unavailable(read.status().message());  // Damage starts the repair.
+      return Status::Unavailable(read.status().message());  // Corruption also triggers a repair.
     }
     pieces.String(read.value());
   }
@@ -135,7 +135,7 @@ Result<api::BackupPart> Backups::Blocks(Slot first, Slot last) const {
   Result<std::string> blocks = durable_->ledger->ReadEncoded(first, std::min(last, decided),
                                                              kMostBackupBlocks, kMaxCatchUpBytes);
   if (!blocks.ok()) {
-    return Status::Unavailable(blocks.status().message());  // Damage starts the repair.
+    return Status::Unavailable(blocks.status().message());  // Corruption also triggers a repair.
   }
   return api::BackupPart{std::move(blocks).value()};
 }

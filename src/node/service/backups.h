@@ -1,9 +1,9 @@
 #pragma once
-// A node's part in a backup: it sends its base, decided blocks and kept heads, keeps the base where it is
-// meanwhile, and notes when a backup is complete.
+// Serves backups: sends the node's base, decided blocks and stored heads to the client, keeps the
+// base from moving meanwhile, and records when a backup completes.
 //
-// The client tells all nodes that it reaches, so the age of the last backup does not depend on the node
-// that served it. The note is the file `last-backup` in the data directory:
+// The client reports completion to all nodes that it reaches, so the age of the last backup does
+// not depend on which node served it. The record is the file `last-backup` in the data directory:
 //
 //   u64 last slot | u64 seconds since 1970 | u64 complement of their sum
 //
@@ -26,29 +26,30 @@ namespace cairn::node {
 /// Limits backups to a sixteenth of the loop's time while the store changes. Times are monotonic.
 class BackupPace {
  public:
-  /// Takes the call and returns true if it has to wait.
+  /// Returns true and moves `call` into the queue if it has to wait.
   bool Postpone(engine::InboundCall& call, Micros now);
   /// Returns the postponed calls once their wait is over.
   [[nodiscard]] std::vector<engine::InboundCall> TakeDue(Micros now);
   [[nodiscard]] bool has_postponed() const { return !postponed_.empty(); }
-  /// Records the processor time of a call. The next call waits only if blocks were applied since the
+  /// Records the CPU time of a call. The next call waits only if blocks were applied since the
   /// previous call.
   void Took(Micros time, Slot applied, Micros now);
 
  private:
   std::vector<engine::InboundCall> postponed_;
   engine::SmallShare share_;
-  Slot applied_ = 0;  // at the previous call
+  Slot applied_ = 0;  // As of the previous call.
 };
 
 class Backups {
  public:
-  /// Owns none of the pointers.
+  /// The pointers are not owned.
   Backups(replica::Replica* replica, const DurableState* durable);
 
-  /// Unavailable if this node lacks the first block; the client then asks again, or another node.
+  /// Serves one step of a backup. Returns kUnavailable if this node lacks the data; the client then
+  /// retries or asks another node. `now` is monotonic.
   [[nodiscard]] Result<api::BackupPart> Serve(const api::BackupCall& call, Micros now);
-  /// Whether a backup is under way, for which the base should stay. `now`: monotonic, as for Serve.
+  /// Returns true while a backup is running, so the base should not move. `now` is monotonic.
   [[nodiscard]] bool HoldsTheBase(Micros now) const;
   /// Sets the age and the slot of the last backup.
   void Describe(api::StatusReport* report) const;
@@ -63,9 +64,9 @@ class Backups {
   replica::Replica* replica_;
   const DurableState* durable_;
   std::string path_;
-  std::map<std::uint64_t, Micros> holds_;  // the time of each backup's last call
+  std::map<std::uint64_t, Micros> holds_;  // The time of each backup's last call.
   Slot slot_ = 0;
-  /// Seconds since 1970: of the last backup, or else of block 1, once that has been read.
+  /// Seconds since 1970 of the last backup or, if there was none, of block 1 once it has been read.
   mutable std::optional<std::uint64_t> since_;
 };
 

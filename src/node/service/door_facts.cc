@@ -24,7 +24,7 @@ void TrackLeader(const api::ReplicaStatus& status, Micros now, door::NodeFacts* 
 }
 
 void DoorFacts::ReadImportTime() {
-  // An imported cluster has a base from its first start on.
+  // An imported cluster always has a base.
   if (import_time_ || durable_->ledger->base() == 0 ||
       durable_->machine->applied() < kLastImportedSlot) {
     return;
@@ -47,7 +47,7 @@ void DoorFacts::ReadClosingTime() {
   if (skips.empty() || skips.back().slot == closing_slot_) {
     return;
   }
-  // Pruning drops the block only if it names no signers, and then the revision has come from the clock.
+  // Pruning drops the block only if it names no signers. Its revision then came from the clock.
   const Result<BlockPtr> closing = durable_->ledger->Read(skips.back().slot);
   if (closing.ok() || closing.status().code() == Code::kCompacted) {
     closing_slot_ = skips.back().slot;

@@ -1,5 +1,5 @@
 #pragma once
-// Collects the state of a node that its ports report to clients (door::NodeFacts).
+// Tracks what the client ports report about the node, such as its leader, term and revision.
 
 #include <optional>
 
@@ -23,18 +23,18 @@ class DoorFacts {
   [[nodiscard]] const door::NodeFacts& get() const { return facts_; }
 
  private:
-  /// Returns the time of the last restore, recovery or import in microseconds, or 0. Each of them starts the
-  /// rounds at 1 again, but keeps the cluster id. Clients such as Patroni reject a node whose term has fallen,
-  /// so this time is added to the round. No cluster holds an election per microsecond.
+  /// Returns the time of the last restore, recovery or import in microseconds, or 0. Each of these
+  /// resets the rounds to 1 but keeps the cluster ID. Clients such as Patroni reject a node whose
+  /// term has decreased, so this time is added to the round. Rounds grow by less than 1 per µs.
   [[nodiscard]] Micros StartOfEra() const;
   void ReadImportTime();
-  /// Reads the time of the last closing block.
+  /// Reads the time of the block that the last restore or recovery appended.
   void ReadClosingTime();
 
   const replica::Replica* replica_;
   const DurableState* durable_;
   door::NodeFacts facts_;
-  std::optional<Micros> import_time_;  // 0: the cluster was not imported; empty: not known yet
+  std::optional<Micros> import_time_;  // 0 if not imported; nullopt until known.
   Slot closing_slot_ = 0;
   Micros closing_time_ = 0;
   Micros next_poll_ = 0;

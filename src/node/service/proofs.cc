@@ -19,10 +19,10 @@ constexpr Micros kHeadPatience = 1 * kSecond;
 constexpr std::size_t kMaxServedProofBytes =
     2 * (kMaxKeyBytes + kMaxValueBytes) + std::size_t{60} * 1024;
 
-/// An outcome of this size fits into the reply beside the largest request.
+/// An outcome of this size fits into the reply together with the largest request.
 constexpr std::size_t kMaxOutcomeBytes = std::size_t{512} << 10;
 
-/// The place of the request that the call means. Requires: the block is applied.
+/// Returns the index in `block` of the request that `call` selects. Requires: the block is applied.
 Result<std::uint32_t> PlaceIn(const Block& block, const api::ReceiptCall& call,
                               const kv::StateMachine& machine) {
   if (call.sequence == 0 && call.key.empty()) {
@@ -36,7 +36,7 @@ Result<std::uint32_t> PlaceIn(const Block& block, const api::ReceiptCall& call,
       return static_cast<std::uint32_t>(request - block.requests.begin());
     }
   } else if (block.slot() > 0) {
-    // A request that names the key may have lost its condition, or be a copy of an older one.
+    // Search the effects, because a request that names the key may have failed or be a duplicate.
     const kv::Changes changes(block, machine.EffectsOf(block.slot()));
     const std::vector<kv::Change>& all = changes.all();
     const auto is_wanted = [&call](Revision revision) {
@@ -45,8 +45,8 @@ Result<std::uint32_t> PlaceIn(const Block& block, const api::ReceiptCall& call,
     const auto last = std::find_if(all.rbegin(), all.rend(), [&](const kv::Change& change) {
       return change.key == call.key && is_wanted(change.revision);
     });
-    const auto after =
-        static_cast<std::size_t>(all.rend() - last);  // later pieces stand from here on
+    // Chunks from this position on are newer than `last`.
+    const auto after = static_cast<std::size_t>(all.rend() - last);
     const std::vector<kv::PieceSpan>& pieces = changes.pieces();
     for (std::size_t end = pieces.size(); end > 0 && pieces[end - 1].at >= after; --end) {
       const kv::PieceSpan& piece = pieces[end - 1];
@@ -67,8 +67,8 @@ Slot AfterOf(const std::variant<api::HeadCall, api::ReceiptCall>& call) {
   return std::visit([](const auto& each) { return each.after; }, call);
 }
 
-/// Returns the slot that the head must cover. A lagging node gets some time to reach the auditor's head.
-/// After a restore it may never do so, and then only a proof shows the client why.
+/// Returns the slot that the head must cover. A lagging node gets some time to reach the auditor's
+/// head. After a restore it may never do so, and then only a proof shows the client why.
 Slot SlotOf(const std::variant<api::HeadCall, api::ReceiptCall>& call, Slot applied,
             Micros waited) {
   const Slot slot = std::visit([](const auto& each) { return each.slot; }, call);
@@ -102,7 +102,7 @@ std::optional<chain::Question> QuestionOf(const std::variant<api::HeadCall, api:
   return chain::Question{.slot = proof.slot, .index = proof.request->index};
 }
 
-/// Returns true if the request has ended a lease, and so deleted a key that the caller may read.
+/// Returns true if the request ended a lease and thereby deleted a key that the caller may read.
 /// Requires: the state has the block's effects.
 bool EndsLeaseOfReadableKey(const api::Caller& caller, const Block& block, std::uint32_t place,
                             const kv::StateMachine& machine) {
@@ -118,7 +118,7 @@ bool EndsLeaseOfReadableKey(const api::Caller& caller, const Block& block, std::
           }));
 }
 
-/// The end of a lease may delete keys that its request does not name.
+/// This check is needed because revoking a lease deletes keys that its request does not name.
 bool MaySeeOutcome(const api::Caller& caller, const chain::SignedStatement& stated) {
   const Result<chain::Statement> outcome = chain::DecodeStatement(stated.body);
   return std::ranges::all_of(outcome->changes, [&caller](const chain::StatedChange& change) {
@@ -205,7 +205,7 @@ bool Proofs::AddStatement(Waiting& waiting, Micros now) {
     return false;
   }
   const Status status = stated->status();
-  if (status.code() == Code::kIntegrity) {  // The client should ask a node whose state is right.
+  if (status.code() == Code::kIntegrity) {  // The client should ask a node whose state is correct.
     ReplyWith(waiting, Status::Unavailable(status.message()));
     return true;
   }
@@ -233,8 +233,8 @@ bool Proofs::AwaitsRenewal(Waiting& waiting) {
   replica::Heads& heads = replica_->heads();
   heads.WantRecovery();
   if (!heads.lists().empty() && call->slot < heads.lists().back().last) {
-    call->slot =
-        heads.lists().back().last;  // The proof must show the list that the call has caused.
+    // The proof must include the signer list that this call caused.
+    call->slot = heads.lists().back().last;
     waiting.asked = false;
   }
   return heads.ProofsAreLong();
@@ -259,7 +259,7 @@ void Proofs::ReplyWith(const Waiting& waiting, const Result<chain::Proof>& proof
 
 bool Proofs::Answer(Waiting& waiting, Micros now) {
   if (waiting.point) {
-    return false;  // the replica always answers
+    return false;  // The replica always answers, so no timeout is needed.
   }
   if (waiting.proof) {
     return AddStatement(waiting, now);
@@ -342,7 +342,7 @@ Result<chain::Proof> Proofs::Prove(const api::ReceiptCall& call, Waiting& waitin
     return chain::Refresh(archive.value(), std::move(block), head);
   }
   const Result<BlockPtr> block = durable_->ledger->Read(call.slot);
-  // A request is found by its key in the effects of its block, and the base keeps none.
+  // Finding a request by its key needs the block's effects, which the base does not keep.
   const bool needs_effects = call.sequence == 0 && !call.key.empty() && call.slot > 0;
   if (block.status().code() == Code::kCompacted ||
       (needs_effects && call.slot <= durable_->ledger->base())) {
@@ -369,7 +369,7 @@ Result<chain::Proof> Proofs::Prove(const api::ReceiptCall& call, Waiting& waitin
                           "\": a receipt needs permission to read all of its keys");
   }
   if (place.value() < requests.size()) {
-    // The cluster's own requests change no keys, and a renewal is proven under an older head.
+    // Internal requests get no outcome: they change no keys, and a renewal uses an older head.
     const api::OperationRow* const row = api::FindOperation(requests[place.value()].op);
     std::get<api::ReceiptCall>(waiting.call).with_outcome &= row != nullptr && row->of_clients;
   }

@@ -22,7 +22,7 @@ bool ReadsOrWritesKeys(const api::CallBody& call) {
          std::holds_alternative<api::RangeCall>(call);
 }
 
-/// Hides what the caller may not see of blocks.
+/// Masks the requests in a chain reply that the caller may not see.
 void MaskFor(const api::Caller& caller, api::ReplyBody* reply) {
   if (auto* part = std::get_if<api::ChainPart>(reply)) {
     for (BlockPtr& block : part->blocks) {
@@ -225,8 +225,8 @@ api::ReplyBody Service::Serve(const api::StatusCall& call) const {
 }
 
 api::ReplyBody Service::Serve(const api::ChainCall& call) const {
-  // An undecided block is shown only once it is on the disk. Decided blocks that a slow disk still lacks
-  // come from memory, because the status report already counts them.
+  // An undecided block is shown only once it is on the disk. Decided blocks that a slow disk still
+  // lacks come from memory, because the status report already counts them.
   const paxos::Log& log = replica_->acceptor().log();
   const Slot on_disk = replica_->DecidedOnDisk();
   const bool disk_lags = on_disk < log.decided() && on_disk + 1 >= log.first();
@@ -234,7 +234,7 @@ api::ReplyBody Service::Serve(const api::ChainCall& call) const {
   const Slot last = std::min(call.last, tip);
   api::ChainPart part{{}, tip, disk_lags ? tip : on_disk, ledger().base()};
   if (call.first < part.base && call.first <= call.last) {
-    // The few blocks that are kept below the base are no chain, so each must be asked for alone.
+    // The few blocks kept below the base are not contiguous, so each must be requested alone.
     const Result<BlockPtr> kept =
         call.first == call.last ? ledger().Read(call.first) : Status(Code::kCompacted, {});
     if (kept.status().code() == Code::kCompacted) {
@@ -250,7 +250,7 @@ api::ReplyBody Service::Serve(const api::ChainCall& call) const {
     auto blocks = ledger().ReadRange(call.first, disk_lags ? std::min(last, on_disk) : last,
                                      kMaxCatchUpBlocks, kMaxCatchUpBytes);
     if (!blocks.ok()) {
-      return api::AnswerOf(blocks.status());  // damage starts the repair (Ledger::damage)
+      return api::AnswerOf(blocks.status());  // Corruption also triggers a repair (Ledger::damage).
     }
     part.blocks = std::move(blocks).value();
   }

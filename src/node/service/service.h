@@ -1,6 +1,7 @@
 #pragma once
-// Connects the node's doors to the engine (core/engine/calls.h). It checks each call's permission, and serves the
-// calls that need the process or its files: status, faults, trace, chain, proofs and backups.
+// Connects the node's client ports to the engine (core/engine/calls.h). It checks each call's
+// permission, and serves the calls that need the process or its files: status, faults, trace,
+// chain, proofs and backups.
 
 #include <functional>
 #include <string>
@@ -24,41 +25,41 @@ namespace cairn::node {
 
 class Service {
  public:
-  /// What only the node as a whole can do.
+  /// Callbacks into the Node.
   struct Hooks {
     std::function<api::StatusReport()> report;
-    /// Returns a sentence that says what was done.
+    /// Injects a fault, and returns a description of what was done.
     std::function<Result<std::string>(const api::FaultCall&)> fault;
     std::function<Result<api::FaultDone>()> reload;
-    /// The replica has answered a request after this time.
+    /// Called with the latency of each request that the replica has answered.
     std::function<void(Asked, Code, Micros)> answered = [](Asked, Code, Micros) {};
   };
-  /// Owns none of the pointers; what they point to must outlive this object.
+  /// The pointers are not owned, and must outlive this object.
   Service(door::Door* door, replica::Replica* replica, const DurableState* durable, Trace* trace,
           std::string cluster_name, Hooks hooks);
 
-  /// Takes waiting calls, `most` at most, until the time is up.
+  /// Handles up to `max_calls` pending calls, until the time is up.
   void TakeCalls(int most, const std::function<bool()>& time_is_up);
-  /// Handles only calls about the node itself: Hello, status, faults and trace. Keeps all others until the
-  /// next TakeCalls.
+  /// Handles only calls about the node itself: Hello, status, faults and trace. Queues all others
+  /// for the next HandleCalls.
   void TakeCallsWhilePaused(int most);
-  /// Answers calls for the trace and drops all others, until each watcher has fetched the last events. It
-  /// takes at most a second. `when` is as in api::TracePart::crash. Requires: the process ends next.
+  /// Answers trace calls and drops all others, until each subscriber has fetched the last events,
+  /// for at most a second. `when` is as in api::TracePart::crash. Requires: the process exits next.
   void DeliverLastTrace(const char* when);
-  /// At the end of a turn: answers calls from durable data, as far as time and room for replies
-  /// allow, and sends all replies.
+  /// Answers deferred calls from durable data, as far as time and reply buffers allow, and sends
+  /// all replies. Call it at the end of each turn.
   void AnswerQuestions();
-  /// Whether a call waits for what the next ticks bring: heads, or time for a backup.
+  /// Returns true while a call is waiting for a signed head or for the backup throttle.
   [[nodiscard]] bool AwaitsTicks() const {
     return proofs_.waiting() || backup_pace_.has_postponed();
   }
-  /// The node is about to stop: the doors send their clients elsewhere. Open calls go on.
+  /// Makes the ports redirect their clients to other nodes. Open calls continue.
   void Leave() { leaves_ = true; }
-  /// Whether a call other than a watch has no reply yet, or a door has not sent one.
+  /// Returns true if a call other than a watch has no reply yet, or a port has an unsent reply.
   [[nodiscard]] bool HasOpenCalls() const;
-  /// Passes an answer of the replica on to its client.
+  /// Passes the replica's answer to its client.
   void Answer(replica::LocalAnswer answer);
-  /// Calls that the key of their client does not allow.
+  /// Returns the number of calls that were denied for lack of permission.
   [[nodiscard]] std::uint64_t denied() const { return access_.denied(); }
   [[nodiscard]] engine::Calls& calls() { return calls_; }
   [[nodiscard]] const engine::Calls& calls() const { return calls_; }
@@ -66,7 +67,7 @@ class Service {
   [[nodiscard]] const Backups& backups() const { return backups_; }
 
  private:
-  /// Tells the door what has changed since the last call.
+  /// Sends the node's facts to the ports if they have changed.
   void TellFacts(Micros now);
   void Handle(engine::InboundCall&& call);
   std::size_t ServeOwed(engine::InboundCall& call);
@@ -86,7 +87,7 @@ class Service {
   Trace* trace_;
   std::string cluster_name_;
   Hooks hooks_;
-  /// Calls kept while paused. The door limits how many a client may have open.
+  /// Calls that arrived during a pause. The ports limit the open calls of each client.
   std::vector<engine::InboundCall> kept_;
   DoorFacts facts_;
   bool leaves_ = false;
