@@ -113,7 +113,7 @@ void AddViews(CLI::App* app, const std::shared_ptr<Context>& context) {
 
 void AddLinkFault(CLI::App* fault, const std::shared_ptr<Context>& context, const std::string& name,
                   api::FaultCall::Kind kind, const char* what) {
-  // The ends of the link are not the preferred node, so words->node stays 0.
+  // The ends of the link are not the preferred node, so CommandArgs::node stays 0.
   auto ends = std::make_shared<std::vector<NodeId>>();
   CLI::App* command = AddVerb(
       fault, context, name, what, std::make_shared<Words>(),

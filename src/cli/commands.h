@@ -1,7 +1,7 @@
 #pragma once
-// The client's one-shot verbs, `cairn put get del status chain fault bench`.
-// Data goes to standard output, everything else to standard error. With --json, errors are data,
-// too. Exit codes are those of base/common/status.h.
+// Registers the commands that act as clients of a running cluster, such as `cairn put`. They write
+// data to standard output and all else to standard error; with --json, errors are data too.
+// ExitCode in base/common/status.h defines the exit codes.
 
 #include <CLI/CLI.hpp>
 #include <cstddef>
@@ -14,13 +14,12 @@
 
 namespace cairn::cli {
 
-/// Adds the client's verbs to the program. A verb runs while the command line is parsed, and sets
-/// `exit_code`. The pointers must stay valid until the parsing ends.
+/// Adds the client commands to `app`. A command runs while the command line is parsed, and sets
+/// `exit_code`. The pointers must stay valid until parsing ends.
 void AddClientCommands(CLI::App* app, GlobalOptions* global, int* exit_code,
                        Streams streams = RealStreams());
 
-/// Runs `cairn verify --cluster`. The program itself defines this verb, because without --cluster
-/// it checks a directory. Returns the exit code.
+/// Runs `cairn verify --cluster` and returns the exit code. AddVerify registers that command.
 [[nodiscard]] int RunVerifyCluster(GlobalOptions global, bool full,
                                    Streams streams = RealStreams());
 

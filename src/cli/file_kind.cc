@@ -25,7 +25,7 @@ Result<FileKind> KindOfFile(const std::string& path) {
   const Result<std::string> peeked = offline::PeekFile(path);
   CAIRN_RETURN_IF_ERROR(peeked.status());
   std::string front = peeked.value();
-  // Skips a byte order mark and indentation. UTF-16 passes too, and the proof's reader refuses it.
+  // Skips a byte order mark and indentation. UTF-16 passes too; the proof's reader rejects it.
   std::erase_if(front, [](unsigned char byte) { return byte <= ' ' || byte > '~'; });
   return front.starts_with(backup::kMagic)           ? FileKind::kBackup
          : front.starts_with("c2sp.org/tlog-proof@") ? FileKind::kProof

@@ -15,8 +15,8 @@ enum class FileKind {
   kEvidence,
 };
 
-/// Judges by the first bytes alone. A pipe can still be read whole through offline::SourceAt. Fails
-/// if a file can't be read.
+/// Classifies a file by its first bytes, or a directory by its contents. A pipe can still be read
+/// from its start through offline::SourceAt. Fails if a file can't be read.
 [[nodiscard]] Result<FileKind> KindOfFile(const std::string& path);
 
 }  // namespace cairn::cli

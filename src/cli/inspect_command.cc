@@ -82,7 +82,7 @@ int RunInspect(const InspectOptions& options, const Streams& streams) {
   offline::Inspection inspection = std::move(opened).value();
   const offline::DiskSummary& disk = inspection.summary();
   const replica::LedgerHead head = disk.head.value_or(replica::LedgerHead());
-  // A range may be larger than the memory, so each block is printed at once.
+  // The range may not fit in memory, so each block is printed as soon as it is read.
   std::ostream& out = *streams.out;
   std::string heading = options.json ? R"({"blocks":[)" : DiskHeading(disk);
   const char* separator = "";

@@ -7,7 +7,7 @@
 
 namespace cairn::cli {
 
-/// `exit_code` must stay valid until the parsing ends.
+/// Adds the command. `exit_code` must stay valid until parsing ends.
 void AddInspect(CLI::App* app, int* exit_code, const Streams& streams);
 
 }  // namespace cairn::cli

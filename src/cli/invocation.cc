@@ -8,7 +8,7 @@
 namespace cairn::cli {
 
 Result<std::string> ReadInput(const Invocation& verb, const std::string& what) {
-  // Of an input that is too long, only enough to detect that.
+  // One extra byte is enough to detect an input that is too long.
   Result<std::string> value = verb.streams.read(kMaxValueBytes + 1);
   if (!value.ok()) {
     return Status::Other("can't read " + what + " from standard input: " +

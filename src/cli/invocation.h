@@ -1,6 +1,6 @@
 #pragma once
-// What a one-shot verb works with after its arguments are parsed. Each verb is a function that takes an
-// invocation, prints its result and returns its exit code.
+// Defines what a client command needs while it runs, and how it reports its result. Each command is
+// a function that takes an Invocation, prints its result and returns its exit code.
 
 #include <string>
 
@@ -17,18 +17,18 @@ struct Invocation {
   bool json;
 };
 
-/// Reads `what` from standard input to its end, up to the limit of a value. If the result is not
-/// ok, nothing may be sent.
+/// Reads standard input to its end; `description` names it in errors. Fails if the input can't be
+/// read or exceeds kMaxValueBytes. The caller must then send nothing.
 [[nodiscard]] Result<std::string> ReadInput(const Invocation& verb, const std::string& what);
-/// Prints the result as JSON; else the error, or `note` after a success. Returns the exit code.
+/// Prints the result as JSON, or else the error or, on success, `note`. Returns the exit code.
 int Finish(const Invocation& verb, const Asked& asked, const client::OperationResult& result,
            const std::string& note);
-/// Prints the outcome as JSON; else its text, and its error. Returns the exit code.
+/// Prints the outcome as JSON, or else its text and its error. Returns the exit code.
 int FinishOrder(const Invocation& verb, const std::string& name, const OrderOutcome& outcome);
-/// Returns the exit code of a command that writes. If the write was `applied` and the command has failed all
-/// the same, warns against a retry and returns 8, so that no script writes twice.
+/// Returns the exit code of a command that writes. If the write was `applied` but the command
+/// failed, warns against a retry and returns kExitApplied, so that no script writes twice.
 [[nodiscard]] int AfterWrite(const Streams& streams, bool applied, int exit_code);
-/// Prints why the verb `op` can't be executed. Returns the exit code.
+/// Prints why the command `op` can't be executed. Returns the exit code.
 inline int Reject(const Invocation& verb, const std::string& op, const Status& why) {
   return Refuse(verb.streams, verb.json, op, why);
 }

@@ -26,7 +26,7 @@ bool AnyCommand(const CLI::App& app, const std::function<bool(const CLI::App&)>&
               .empty();
 }
 
-/// Returns true if `next` is the value of the option `name`. The commands below `parent` may disagree.
+/// Returns true if `next` is the value of the option `name`, which may be a flag in some commands.
 bool IsValueOf(const CLI::App& parent, const std::string& name, const std::string& next) {
   const auto has_option = [&](bool with_value) {
     return AnyCommand(parent, [&](const CLI::App& command) {
@@ -37,8 +37,8 @@ bool IsValueOf(const CLI::App& parent, const std::string& name, const std::strin
   return has_option(true) && (FindCommand(parent, next) == nullptr || !has_option(false));
 }
 
-/// Moves the options that precede the command behind it. An unknown word in the command's position counts as
-/// the command. CLI11's `fallthrough` would instead accept these options for commands that ignore them.
+/// Moves leading options after the command. An unknown word in the command's position counts as the
+/// command. CLI11's `fallthrough` would accept such options even for commands that ignore them.
 std::vector<std::string> CommandFirst(const CLI::App& app, const std::vector<std::string>& words) {
   std::vector<std::string> ordered;
   std::vector<std::string> options;
@@ -66,7 +66,7 @@ std::vector<std::string> CommandFirst(const CLI::App& app, const std::vector<std
   return ordered;
 }
 
-/// Replaces a duration by its seconds, and leaves a number as it is. Returns the error, if any.
+/// Converts a duration to seconds in place, and leaves a number as it is. Returns an error or "".
 std::string DurationToSeconds(std::string& word) {
   if (const std::optional<Micros> time = text::ParseDuration(word)) {
     std::string fraction = std::to_string(kSecond + *time % kSecond).substr(1);
@@ -81,8 +81,8 @@ std::string DurationToSeconds(std::string& word) {
                    " is not a duration; write seconds, or a time such as 5s, 10m or 1h30m";
 }
 
-/// Returns a check that warns if a path does not exist, and is the name or a synonym of any command, or a
-/// typo of a subcommand of `command`.
+/// Returns a check that warns if a path does not exist and looks like a command: the name or a
+/// synonym of any command, or a typo of a subcommand of `command`.
 CLI::Validator WarnOfCommandAsPath(const CLI::App* app, const CLI::App* command,
                                    const std::string& name, std::ostream* err) {
   const auto warn = [=](const std::string& word) {
@@ -103,8 +103,8 @@ CLI::Validator WarnOfCommandAsPath(const CLI::App* app, const CLI::App* command,
   return {warn, ""};
 }
 
-/// Adds the rules for paths and times to `command` and its subcommands. Also makes the parser refuse the
-/// content of a key file wherever it is not data, because messages would repeat it.
+/// Adds the rules for paths and times to `command` and its subcommands. Also makes the parser
+/// reject the contents of a key file in any argument but data, because messages would echo it.
 void AddRulesOfTypes(const CLI::App* app, CLI::App* command, const std::string& name,
                      std::ostream* err) {
   const auto expand = [](std::string& path) {
@@ -131,7 +131,7 @@ void AddRulesOfTypes(const CLI::App* app, CLI::App* command, const std::string& 
     if (is_path && !option->nonpositional()) {
       option->check(WarnOfCommandAsPath(app, command, name, err));
     }
-    // LoadKeyFile checks --key, which a cluster without keys ignores.
+    // --key is exempt: LoadKeyFile checks it, and a cluster without keys ignores it.
     if (option->get_name() != "--key" && (is_path || std::ranges::count(kData, doc.value) == 0)) {
       option->transform(CLI::Validator(refuse, ""));
     }

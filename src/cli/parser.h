@@ -1,8 +1,9 @@
 #pragma once
-// Parses and runs one command line, for the shell and for the client's console.
+// Parses and runs one command line, for the binary and for the client's console.
 //
-// Options may precede the command. The name of an option's type selects further rules: a FILE or DIR may begin
-// with ~/, and a TIME may be a duration (base/text/duration.h), which its variable and checks get as seconds.
+// Options may precede the command. An option's type name selects further rules: a FILE or DIR may
+// begin with ~/, and a TIME may be a duration (base/text/duration.h), which is converted to seconds
+// before it is checked and stored.
 
 #include <CLI/CLI.hpp>
 #include <string>
@@ -12,8 +13,8 @@
 
 namespace cairn::cli {
 
-/// Runs the command of `app` that `typed` names; `typed` lacks the binary's name. If no command runs, prints
-/// the help, the version or the error, and sets `exit_code`. Call this only once for each app.
+/// Runs the command that `typed` names, which is argv without the binary. If no command runs,
+/// prints the help, the version or the error, and sets `exit_code`. Call this only once per `app`.
 void ParseAndRun(CLI::App* app, const std::vector<std::string>& typed, const Streams& streams,
                  int* exit_code);
 

@@ -25,8 +25,8 @@ constexpr double kLongestTimeout = 86'400;
 
 }  // namespace
 
-// The parser must not read the variable: it would let the variable override a verb's flag if other
-// verbs, which are not called, have the same flag.
+// The parser must not read CAIRN_TIMEOUT: other commands share --timeout, and through them the
+// variable would override the flag of the command that runs.
 Result<Micros> TimeoutOf(const GlobalOptions& global) {
   double seconds = global.timeout.value_or(5);
   const char* variable = std::getenv("CAIRN_TIMEOUT");

@@ -39,7 +39,7 @@ std::vector<std::string> VerbNames(const VerbDoc& parent) {
   return names;
 }
 
-/// The verb below `parent` that `word` may stand for, such as "del" or "fault pause"; empty: none.
+/// Returns the command below `parent` that `word` may mean, such as "del" or "fault pause", or "".
 std::string VerbMeant(const VerbDoc& parent, const std::string& word) {
   const std::string prefix = parent.Path().empty() ? "" : parent.Path() + " ";
   for (const VerbSynonym& synonym : VerbSynonyms()) {
@@ -55,8 +55,8 @@ std::string VerbMeant(const VerbDoc& parent, const std::string& word) {
   return text::Nearest(word, VerbNames(parent));
 }
 
-/// Returns the option whose values the parser has rejected, or null. The parser visits the options in this order,
-/// and reads the environment variables of all commands.
+/// Returns the option whose values the parser rejected, or null. The parser visits the options in
+/// this order, and reads the environment variables of all commands.
 const CLI::Option* RejectedOption(const CLI::App& app) {
   for (const CLI::Option* option : app.get_options()) {
     if (option->count() > 0 && !option->get_callback_run()) {
@@ -88,7 +88,7 @@ std::string MissingWords(const CLI::App& command, const VerbDoc& verb) {
              : text::JoinWords(missing) + (missing.size() == 1 ? " is" : " are") + " missing";
 }
 
-/// Explains the words that are left over or missing. CLI11 would report only the missing ones, and echo secrets.
+/// Explains extra or missing arguments. CLI11 would report only the missing ones, and echo secrets.
 std::string WrongWords(const CLI::App& app, const CLI::App& command, const VerbDoc& verb) {
   std::vector<std::string> left = app.remaining(true);
   std::erase(left, "--");
@@ -149,13 +149,13 @@ std::string ExplainParseError(const CLI::App& app, const CLI::App& command, cons
   }
 }
 
-/// Reads --json as the parser would if it had come this far.
+/// Reads --json as the parser would have, had it not failed.
 bool WantJson(const std::vector<std::string>& words) {
   constexpr std::string_view kWithValue = "--json=";
   bool wanted = false;
   for (const std::string& word : words) {
     if (word == "--") {
-      break;  // The words after it are not flags.
+      break;  // What follows is not an option.
     }
     if (word == "--json") {
       wanted = true;
@@ -166,7 +166,7 @@ bool WantJson(const std::vector<std::string>& words) {
   return wanted;
 }
 
-/// "`cairn help lease`"
+/// Returns text such as "`cairn help lease`".
 std::string HelpCommand(const VerbDoc& verb) {
   return "`cairn help" + (verb.Path().empty() ? "" : " " + verb.Path()) + "`";
 }

@@ -1,6 +1,6 @@
 #pragma once
-// Explains why a command line is invalid. Decides by the type of CLI11's error and by the parser's state, and
-// never by the error's text, which differs between releases of CLI11.
+// Explains why a command line is invalid. It relies on the type of CLI11's error and on the
+// parser's state, never on the error's text, which differs between releases of CLI11.
 
 #include <CLI/CLI.hpp>
 #include <string>
@@ -11,8 +11,8 @@
 
 namespace cairn::cli {
 
-/// Prints the help or the version if that was requested. Otherwise prints the error, as JSON if --json is among
-/// the words. `words` is `typed` in the order that the parser got. Returns the exit code.
+/// Prints the help or the version if requested, and otherwise the error, as JSON with --json.
+/// `args` is `typed` in the order that the parser received. Returns the exit code.
 [[nodiscard]] int ReportParseError(const CLI::App& app, const CLI::ParseError& error,
                                    const std::vector<std::string>& typed,
                                    const std::vector<std::string>& words, const Streams& streams);
@@ -20,7 +20,7 @@ namespace cairn::cli {
 /// Returns the subcommand with this name or alias, or null.
 [[nodiscard]] const CLI::App* FindCommand(const CLI::App& parent, const std::string& word);
 
-/// Returns the error for a word that is no subcommand of `parent`, with the subcommand that may be meant.
+/// Returns the error message for an unknown subcommand of `parent`, with a suggestion if any fits.
 [[nodiscard]] std::string NoSuchVerb(const VerbDoc& parent, const std::string& word);
 
 }  // namespace cairn::cli

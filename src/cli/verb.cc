@@ -10,7 +10,7 @@
 namespace cairn::cli {
 namespace {
 
-/// After an error that the wrong cluster file can cause, names the file unless the user has chosen it.
+/// After an error that a wrong cluster file can cause, prints the path unless the user chose it.
 void NameFoundFile(const Context& context, const client::Client& client) {
   const int code = *context.exit_code;
   const bool may_be_the_file =
@@ -67,7 +67,7 @@ CLI::App* AddVerb(CLI::App* app, const std::shared_ptr<Context>& context, const 
   AddGlobalOptions(verb, context->global);
   verb->callback([verb, context, name, words, run] {
     if (!verb->get_subcommands().empty()) {
-      return;  // that one was meant
+      return;  // A subcommand runs instead.
     }
     if (context->streams.console != nullptr) {
       *context->exit_code = RunInConsole(*context, name, words->node,

@@ -1,6 +1,6 @@
 #pragma once
-// How the client's verbs are added to the command line: their arguments, and the client that they
-// use.
+// Helps to define a client command: registers it with the parser, adds its options, and opens the
+// client that it uses.
 
 #include <CLI/CLI.hpp>
 #include <cstdint>
@@ -16,20 +16,20 @@
 
 namespace cairn::cli {
 
-/// Shared by the callbacks of all verbs.
+/// The state that the callbacks of all commands share.
 struct Context {
   GlobalOptions* global;
   int* exit_code;
   Streams streams;
 };
 
-/// The arguments of one verb.
+/// The parsed arguments of a command. Each command uses only some of the fields.
 struct Words {
   std::string key;
   std::string value;
-  NodeId node = 0;
+  NodeId node = 0;  // The node to ask first; 0 means any.
   NodeId other = 0;
-  Slot from = 0;
+  Slot from = 0;  // --from of history, or --at-least of head.
   std::optional<Slot> first;
   std::optional<Slot> to;
   bool raw = false;
@@ -46,32 +46,33 @@ struct Words {
   Condition condition;
   bool previous = false;
   std::string lease;
-  std::uint32_t ttl = 0;       // seconds; 0: no lease of its own
-  std::optional<Revision> at;  // of the past
+  std::uint32_t ttl = 0;       // Seconds; 0 means no new lease.
+  std::optional<Revision> at;  // The revision that AddAt sets.
   // Proofs.
-  std::string receipt;  // the file that gets it
-  std::string what;     // SLOT, SLOT:INDEX or "refresh"
+  std::string receipt;  // The file for the receipt.
+  std::string what;     // SLOT, SLOT:INDEX or "refresh".
   std::string file;
   std::string archive;
   bool hash_only = false;
   bool no_outcome = false;
   bool whole_request = false;
-  std::optional<std::uint64_t> older;  // blocks in the head that somebody has
+  std::optional<std::uint64_t> older;  // --since: the size of an older head, in blocks.
   TrustWords trust;
 
   [[nodiscard]] bool is_range() const { return prefix || from_key || !end.empty(); }
-  /// The first key behind the range; empty: there is no end.
+  /// Returns the exclusive end of the range; empty means no upper bound.
   [[nodiscard]] std::string range_end() const { return prefix ? api::EndOfPrefix(key) : end; }
-  /// The same if it is a range; else the first key behind KEY.
+  /// Returns range_end() for a range, and the successor of `key` for a single key.
   [[nodiscard]] std::string span_end() const {
     return is_range() ? range_end() : api::KeyAfter(key);
   }
 };
 
-/// Unavailable or Usage if the cluster file can't be used. `node`: ask this one first; 0: any.
+/// Creates a client that asks `node` first (0 means any). Fails if the cluster file or the key
+/// can't be loaded, or if the timeout or the node is invalid.
 [[nodiscard]] Result<std::unique_ptr<client::Client>> OpenClient(const Context& context,
                                                                  NodeId node);
-/// Adds a verb that calls `run` with its arguments.
+/// Adds a subcommand with the global options. Its callback calls `run` with a client and `args`.
 CLI::App* AddVerb(CLI::App* app, const std::shared_ptr<Context>& context, const std::string& name,
                   const std::string& what, const std::shared_ptr<Words>& words,
                   const std::function<int(const Invocation&, const Words&)>& run);
@@ -79,18 +80,18 @@ CLI::Option* AddNode(CLI::App* verb, const char* name, NodeId* node, const char*
 /// Adds an option or a positional argument that takes one or more nodes, as `1,2` or as `1 2`.
 CLI::Option* AddNodes(CLI::App* verb, const char* name, std::vector<NodeId>* nodes,
                       const char* what);
-/// CLI11 reads -1 as the greatest number.
+/// Rejects a negative number, because CLI11 would read -1 as the largest unsigned value.
 [[nodiscard]] CLI::Validator NotNegative();
 /// Checks the TIME of a lease.
 [[nodiscard]] CLI::Validator LeaseSeconds();
-/// Adds an option that sets `words->at`.
+/// Adds an option that sets `args->at`.
 CLI::Option* AddAt(CLI::App* verb, const std::shared_ptr<Words>& words, const char* name,
                    const char* what);
 /// Adds `--after`, which it returns, and `--accept-unlinked`.
 CLI::Option* AddAfter(CLI::App* verb, TrustWords* words);
-/// Adds a key or value that is taken exactly as typed: the parser's conversion would change some.
+/// Adds a key or value that is taken exactly as typed; the parser's conversion would change some.
 void AddBytes(CLI::App* verb, const char* name, std::string* bytes, const char* what);
-/// Refuses an empty word, such as a shell makes of a variable that is not set. `hint`: what to write instead.
+/// Rejects an empty argument, as from an unset shell variable. `hint` says what to write instead.
 [[nodiscard]] CLI::Validator NotEmpty(const std::string& hint);
 /// Adds the options that turn one key into a range.
 void AddRange(CLI::App* verb, const std::shared_ptr<Words>& words);

@@ -27,7 +27,7 @@ struct VerifyWords : ProveWords {
   bool is_unsigned = false;
   std::vector<CLI::Option*> proof_options;
 
-  /// Returns the name of a given option that applies only to proofs, or an empty string.
+  /// Returns the name of a proof-only option that was passed, or an empty string.
   [[nodiscard]] std::string ProofOption() const {
     const auto given = std::ranges::find_if(proof_options, [this](const CLI::Option* option) {
       return option->count() > 0 && !(cluster && option->get_name() == "--key");
@@ -36,7 +36,7 @@ struct VerifyWords : ProveWords {
   }
 };
 
-/// An option that would be ignored must not look like a check that has passed.
+/// Rejects options that would be ignored, so that they do not look like checks that passed.
 Status CheckOptionsApply(const VerifyWords& words, FileKind kind) {
   if (const std::string name = words.ProofOption(); !name.empty() && kind != FileKind::kProof) {
     return Status::Usage(name + " applies only to a receipt, a head or another proof");
@@ -72,7 +72,7 @@ int VerifyFiles(VerifyWords words, const Context& context) {
     const Result<FileKind> other = KindOfFile(words.files[i]);  // The first file may be damaged.
     kind = other.ok() && other.value() == FileKind::kProof ? FileKind::kProof : kind;
   }
-  // The options decide who reports a missing file. A backup may begin with an archive directory.
+  // The options decide which verifier reports a missing file. A backup may begin with an archive.
   if (std::error_code error; kind == FileKind::kUnknown && !offline::IsPipe(first) &&
                              !std::filesystem::is_regular_file(first, error)) {
     kind = words.ProofOption().empty() ? FileKind::kBackup : FileKind::kProof;

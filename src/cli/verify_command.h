@@ -1,5 +1,5 @@
 #pragma once
-// `cairn verify`: chooses the verifier for a proof, a backup, a data directory or the running cluster.
+// `cairn verify` chooses the verifier for a proof, a backup, a data directory or a running cluster.
 
 #include <CLI/CLI.hpp>
 
@@ -7,7 +7,7 @@
 
 namespace cairn::cli {
 
-/// The pointers must stay valid until the parsing ends.
+/// Adds the command. The pointers must stay valid until parsing ends.
 void AddVerify(CLI::App* app, GlobalOptions* global, int* exit_code, const Streams& streams);
 
 }  // namespace cairn::cli

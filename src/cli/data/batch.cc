@@ -28,12 +28,12 @@
 namespace cairn::cli {
 namespace {
 
-/// What one run of the client takes: lines, and their bytes.
+/// Limits for one call of Client::Run.
 constexpr std::size_t kMostLines = 10'000;
 constexpr std::size_t kMostBytes = std::size_t{8} << 20;
-/// Bounds the memory of the lines that are read ahead, or that wait because entries are ambiguous.
+/// Bounds the memory of lines that are read ahead, or held because their encoding is ambiguous.
 constexpr std::size_t kMostHeldBytes = std::size_t{64} << 20;
-/// How long the first line waits in all for the rest of a pipe.
+/// The total time that the batch waits for more input before it executes its first line.
 constexpr Micros kMostReadAheadWait = kSecond;
 constexpr Micros kSayEvery = kSecond / 2;
 constexpr char kSplitAdvice[] =
@@ -43,19 +43,19 @@ constexpr char kUnknownLease[] =
     "this cluster does not have the key's lease, and the input lacks its duration; to store the "
     "key without expiry, remove its field \"lease\"";
 
-/// What is kept of a line while its operation runs.
+/// What the batch remembers about a line while its operation runs.
 struct Sent {
   std::size_t number = 0;
   std::size_t element = 0;
-  bool is_delete = false;        // of one key, without a transaction
-  api::LeaseId entry_lease = 0;  // as the input names it; 0 for an operation
+  bool is_delete = false;        // Deletes one key, without a transaction.
+  api::LeaseId entry_lease = 0;  // The lease id in the input; 0 if the line is not an entry.
 };
 
 struct BatchLine {
   client::Operation operation;
   std::vector<std::string> keys;
-  bool runs_alone = false;  // It has a range.
-  bool ends_round = false;  // An empty line follows it.
+  bool runs_alone = false;  // The line has a range.
+  bool ends_round = false;  // An empty line follows.
   Sent sent = {};
 };
 
@@ -77,7 +77,7 @@ int BracketBalance(std::string_view line) {
   return balance;
 }
 
-/// `json` may span several lines, and has the number of the first.
+/// `json` may span several lines; its number is that of the first line.
 Status JsonMistake(text::Line json, std::size_t at, const std::string& why) {
   const std::string_view before = json.text.substr(0, at);
   const std::size_t begin = before.rfind('\n') + 1;
@@ -106,7 +106,7 @@ Result<api::Transaction> TransactionOfJson(text::Json json) {
   return json::ReadTransaction(json);
 }
 
-/// A single operation that needs no transaction, or else the transaction.
+/// Returns a plain put, get or del if that is equivalent to the transaction, otherwise a kTxn.
 client::Operation OperationOf(const api::Transaction& transaction) {
   if (transaction.then.size() == 1 && transaction.compares.empty()) {
     const api::TxnOperation& only = transaction.then.front();
@@ -190,7 +190,7 @@ class BatchRun {
     return ended.ok() ? Execute() : EndAt(ended);
   }
 
-  /// Returns the outcome of the batch, given that of Run.
+  /// Returns the status of the whole batch, given the status that Run returned.
   [[nodiscard]] Status Outcome(const Status& run) const { return run.ok() ? first_existing_ : run; }
 
   [[nodiscard]] bool failed_after_write() const { return failed_after_write_; }
@@ -234,8 +234,8 @@ class BatchRun {
   }
 
  private:
-  /// Returns true if the batch reads on before it executes its first line, so that a refused input stores
-  /// nothing. A pipe may never end, so the wait for it is bounded.
+  /// Returns true if the batch should read more before it executes its first line, so that rejected
+  /// input stores nothing. A pipe may never end, so the wait is bounded.
   bool ReadsOn() {
     if (has_begun_ || held_.empty() || reader_.ended()) {
       return !has_begun_;
@@ -246,7 +246,7 @@ class BatchRun {
     return has_input;
   }
 
-  /// Queues the held lines, unless an entry among them is refused.
+  /// Queues the held lines, unless one of their entries is rejected.
   Status Release() {
     if (refused_) {
       return Status::Ok();
@@ -265,7 +265,7 @@ class BatchRun {
     return released.ok() ? Flush() : released;
   }
 
-  /// Executes the lines before a wrong one.
+  /// Executes the lines before an invalid line, and returns the error to report.
   Status EndAt(const Status& wrong) {
     const Status before = Execute();
     const std::string executed =
@@ -281,7 +281,7 @@ class BatchRun {
                          export_.refusal());
   }
 
-  /// Reports a mistake in a whole line, or in the current element of its list.
+  /// Adds the position to an error in a whole line, or in the current element of its list.
   [[nodiscard]] Status Wrong(const text::Line& line, const Status& why) const {
     return element_ == 0
                ? JsonMistake(line, line.text.find_first_not_of(" \t"), why.message())
@@ -373,7 +373,7 @@ class BatchRun {
                             : EndAt(Wrong(given, transaction.status()));
   }
 
-  /// Queues the line for execution, or holds it back while the batch reads ahead or entries are refused.
+  /// Queues the line, or holds it back while the batch reads ahead or entries are rejected.
   Status Admit(const text::Line& given, api::Transaction transaction, bool is_entry) {
     if (const Status valid = api::CheckTransaction(transaction); !valid.ok()) {
       return EndAt(Wrong(given, valid));
@@ -415,7 +415,7 @@ class BatchRun {
                             std::vector<client::OperationResult>* results) {
     std::vector<client::Operation> grants;
     std::vector<client::Operation> puts;
-    std::vector<std::size_t> indexes;  // of puts in results
+    std::vector<std::size_t> indexes;  // The position of each put in `results`.
     for (std::size_t i = 0; i < sent.size(); ++i) {
       api::LeaseGrant* const grant = export_.FindLease(sent[i].entry_lease);
       if (grant == nullptr || (*results)[i].code != Code::kNoLease) {
@@ -454,7 +454,7 @@ class BatchRun {
     std::vector<client::OperationResult> results = client_->Run(operations);
     keys_.clear();
     bytes_ = 0;
-    // The lines ran concurrently, so those after a failed line count too.
+    // The lines ran concurrently, so the lines after a failed line are counted too.
     Status failure = RetryWithNewLeases(operations, sent, &results);
     for (std::size_t i = 0; i < results.size(); ++i) {
       client::OperationResult& result = results[i];
@@ -466,7 +466,7 @@ class BatchRun {
       const bool can_lack_its_key = operations[i].write != Op::kTxn;
       if (!result.ok() && result.code != Code::kConditionFailed &&
           !(can_lack_its_key && result.code == Code::kNotFound)) {
-        // A repeated batch finds the keys that its first run has created, and must get past them.
+        // A repeated batch finds the keys that its first run created, and must continue past them.
         const bool exists = result.reason == Reason::kKeyExists;
         key_exists_ += exists ? 1 : 0;
         if (Status& first = exists ? first_existing_ : failure; first.ok()) {
@@ -499,7 +499,7 @@ class BatchRun {
     return failure;
   }
 
-  /// Prints what the transaction has read, and counts what it has deleted.
+  /// Prints the entries that the transaction read, and counts the keys that it deleted.
   TxnOutcome ShowTransaction(const client::Operation& operation,
                              const client::OperationResult& result) {
     const api::Transaction transaction = api::DecodeTransaction(operation.value).value();
@@ -538,28 +538,28 @@ class BatchRun {
   text::LineReader reader_;
   ExportReader export_;
   std::string document_;  // The lines of an unfinished JSON value.
-  // An object of keys and values waits for the end of the input: if more follows, it is a record.
+  // An object of keys and values, kept until the input ends. It is invalid if more lines follow.
   std::optional<text::Json> key_map_;
   std::size_t document_line_ = 0;
   int open_brackets_ = 0;
   std::size_t element_ = 0;     // See BatchPosition.
-  std::deque<BatchLine> held_;  // See Admit.
+  std::deque<BatchLine> held_;  // See AdmitLine.
   std::size_t held_bytes_ = 0;
-  std::optional<Sent> refused_;  // The held entry at which export_.refusal() began.
-  bool has_begun_ = false;       // See ReadsOn.
+  std::optional<Sent> refused_;  // The entry at which export_.rejection() began.
+  bool has_begun_ = false;       // See ShouldReadAhead.
   Micros wait_left_ = kMostReadAheadWait;
   std::vector<client::Operation> operations_;
-  std::vector<Sent> sent_;      // one for each of operations_
-  std::set<std::string> keys_;  // of operations_
+  std::vector<Sent> sent_;      // Parallel to operations_.
+  std::set<std::string> keys_;  // The keys that operations_ touch.
   std::size_t bytes_ = 0;
   std::uint64_t done_ = 0;
-  std::uint64_t deleted_ = 0;  // keys
+  std::uint64_t deleted_ = 0;  // Counts keys, not lines.
   std::uint64_t not_found_ = 0;
   std::uint64_t condition_failed_ = 0;
-  std::uint64_t lease_ended_ = 0;  // keys that got a new lease
+  std::uint64_t lease_ended_ = 0;  // Keys that got a new lease.
   std::uint64_t key_exists_ = 0;
-  Status first_existing_;            // The refusal of the first of those lines.
-  bool failed_after_write_ = false;  // The failed line has written, but its output is incomplete.
+  Status first_existing_;            // The error of the first line counted in key_exists_.
+  bool failed_after_write_ = false;  // The failed line wrote, but its output is incomplete.
   Micros began_ = system::MonotonicNow();
   Micros said_ = began_;
 };

@@ -1,17 +1,18 @@
 #pragma once
-// `cairn batch`: executes the lines of standard input, many at once. A line is an operation or a whole
-// transaction, as `cairn txn` takes them (transaction_text.h, transaction_json.h), or a line of an export.
+// `cairn batch` executes the lines of standard input concurrently. A line is an operation or a
+// transaction (transaction_input.h, api/json/transaction_json.h), or a line of an export.
 //
-// Lines that name the same key are executed in their order, and so are ranges and transactions; all
-// others in any order. The first line that fails ends the run.
+// Lines that name the same key run in input order, as do lines with a range; all others may run in
+// any order. The first line that fails ends the batch.
 
 #include "cli/streams.h"
 #include "client/client.h"
 
 namespace cairn::cli {
 
-/// Prints what the lines read. `progress`: shows on the error stream how far it is. Returns the exit
-/// code: 0 even if keys did not exist or conditions did not hold, which are counted. `values` is --values.
+/// Runs the batch, prints what its lines read, and returns the exit code. Missing keys and failed
+/// conditions are counted and are not errors. `values` is --values. `progress` shows a line counter
+/// on the error stream.
 [[nodiscard]] int RunBatch(client::Client* client, const Streams& streams, bool json,
                            std::string_view values, bool progress);
 

@@ -36,7 +36,7 @@ bool IsBase64(const text::Json& field) {
   return field.is_string() && text::FromBase64(field.get_ref<const std::string&>());
 }
 
-/// Other decoders skip line ends, so a wrapped value does not show that an input is text.
+/// Other decoders skip newlines, so a wrapped value does not prove that the input is text.
 bool MayBeBase64(const text::Json& field) {
   std::string joined = field.is_string() ? field.get<std::string>() : "";
   std::erase_if(joined, [](char c) { return c == '\r' || c == '\n'; });
@@ -61,7 +61,7 @@ text::Json LeaseFromEtcd(const text::Json& lease) {
              : text::Json(text::ClientText(std::strtoull(decimal.c_str(), nullptr, 10)));
 }
 
-/// Drops the fields that describe an entry's past. Others stay, so that the put is rejected.
+/// Drops an entry's revision metadata. Unknown fields stay, so that the put is rejected.
 void DropRevisions(text::Json* entry) {
   if (JsonField(*entry, "op") == "get" && JsonField(*entry, "entry").is_object()) {
     *entry = {{"key", entry->at("key")},

@@ -1,9 +1,9 @@
 #pragma once
-// Lets `cairn batch` read the output of `cairn export`, `cairn get --json`, `etcdctl get -w json` and
-// `consul kv export`, and an object of keys and values: each entry becomes a put with its value and lease.
+// Lets `cairn batch` read the output of `cairn export`, `cairn get --json`, `etcdctl get -w json`
+// and `consul kv export`, or a JSON object of keys and values. Each entry becomes a put.
 //
-// A form is known by a field that only it has, or by --values. Other entries are text if one of them is
-// not valid base64. Until such an entry comes, they are ambiguous, and must not be stored.
+// A format is recognized by a field that only it has, or by --values. Other entries are text if one
+// of them is invalid as base64. Until then they are ambiguous and must not be stored.
 
 #include <cstdint>
 #include <map>
@@ -16,15 +16,15 @@
 
 namespace cairn::cli {
 
-/// kBase64 has encoded values, as in Consul. kEtcd has encoded keys and values.
+/// kBase64 means base64 values, as in Consul. kEtcd means base64 keys and values.
 enum class ValueForm : std::uint8_t { kUnknown, kText, kBase64, kEtcd };
 
 class ExportReader {
  public:
   enum class Kind : std::uint8_t {
     kOther,    ///< The line is not from an export.
-    kKey,      ///< The line was an entry, and is now a put as `cairn txn` takes it.
-    kSkipped,  ///< The first line, a lease, or the last line.
+    kKey,      ///< The line was an entry, and has been rewritten as a put for `cairn txn`.
+    kSkipped,  ///< An export's first line, its last line, or one of its leases.
   };
 
   /// `option` is the value of --values.
@@ -32,24 +32,24 @@ class ExportReader {
 
   /// Returns true for an object of keys and values that has no field of an operation or an error.
   [[nodiscard]] static bool IsKeyMap(const text::Json& json);
-  /// Replaces an object of keys and values by a list of entries. Returns kUsage for an unsupported value.
+  /// Replaces such an object by a list of entries. Returns kUsage for an unsupported value.
   [[nodiscard]] Status ListKeyMap(text::Json* json);
-  /// Replaces a whole response of etcd by the list of its entries, and leaves other JSON unchanged.
-  /// Call this for each JSON value before Translate. Returns kUsage if the response is incomplete.
+  /// Replaces an etcd response by the list of its entries, and leaves other JSON unchanged. Call
+  /// this for each JSON value before Translate. Returns kUsage if the response is incomplete.
   [[nodiscard]] Status Unwrap(text::Json* json);
   /// Classifies a line or an element of a list, and rewrites it if it is an entry.
   [[nodiscard]] Result<Kind> Translate(text::Json* line);
   /// Returns kUsage if an export has begun and its last line is missing.
   [[nodiscard]] Status CheckComplete() const;
-  /// Returns why the translated entries must not be stored, or null. A later entry may settle an ambiguity.
+  /// Returns why the entries must not be stored, or null. A later entry may resolve an ambiguity.
   [[nodiscard]] const char* refusal() const;
-  /// Returns the duration that the export lists for this lease, and the id to use in this cluster. The
-  /// caller may replace that id. Returns null if the export does not list the lease.
+  /// Returns the TTL of an exported lease and the id to use in this cluster, which the caller may
+  /// replace. Returns null if the export does not list the lease.
   [[nodiscard]] api::LeaseGrant* FindLease(api::LeaseId exported);
   [[nodiscard]] const std::set<std::string>& warnings() const { return warnings_; }
 
  private:
-  /// The form of the entries that have no field to identify it.
+  /// The encoding of the entries that have no field to identify their format.
   struct SharedForm {
     ValueForm form = ValueForm::kUnknown;
     bool is_ambiguous = false;

@@ -113,7 +113,7 @@ int Del(const Invocation& verb, const Words& words) {
              : RunDel(verb, words.key);
 }
 
-/// Adds the options that say what to print of a range.
+/// Adds the options that select a range and control how it is printed.
 void AddShownRange(CLI::App* get, const std::shared_ptr<Words>& words) {
   AddRange(get, words);
   get->add_option("--limit", words->range.limit, "print at most N keys of a range")
@@ -128,7 +128,7 @@ void AddShownRange(CLI::App* get, const std::shared_ptr<Words>& words) {
       ->excludes(count);
 }
 
-/// Adds what must hold for a change.
+/// Adds --if-revision and --prev, which put and del share.
 void AddConditions(CLI::App* verb, const std::shared_ptr<Words>& words) {
   verb->add_option_function<Revision>(
           "--if-revision",

@@ -1,5 +1,5 @@
 #pragma once
-// The verbs that read and write keys: put, del, cas, txn, get, history and watch.
+// Defines the options of put, del, cas, txn, batch, get, history, compact and watch.
 
 #include <memory>
 
@@ -7,7 +7,6 @@
 
 namespace cairn::cli {
 
-/// `context` outlives the parsing.
 void AddKeyCommands(CLI::App* app, const std::shared_ptr<Context>& context);
 
 }  // namespace cairn::cli

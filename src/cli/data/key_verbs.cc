@@ -25,7 +25,7 @@ std::string ChangeText(const api::Entry& change) {
          EntryText(change, !change.deleted());
 }
 
-/// `before`: what the change has replaced, without a key if nothing; null if it is not wanted.
+/// `before` is the replaced entry. Its key is empty if there was none; null means not requested.
 void SayWatched(const Invocation& verb, const api::Entry& change, const api::Entry* before) {
   const api::Entry* const replaced = before != nullptr && !before->key.empty() ? before : nullptr;
   if (!verb.json && verb.streams.to_terminal) {
@@ -47,7 +47,7 @@ void SayThatItWaits(const Invocation& verb, const std::string& why) {
   *verb.streams.err << "cairn watch: " << why << "; the watch resumes as soon as a node answers\n";
 }
 
-/// Reads what the change has replaced. If that can't be read, it prints the change alone.
+/// Reads the replaced entry, and prints the change without it if the read fails.
 void SayWatchedWithRead(const Invocation& verb, const api::Entry& change) {
   const api::RangeCall call{.from = change.key,
                             .to = api::KeyAfter(change.key),
@@ -91,7 +91,7 @@ int RunGet(const Invocation& verb, const std::string& key, bool raw, NodeId stal
       asked.value = result.value;
     }
     if (result.node != 0 && (stale_node != 0 || result.leader == 0)) {
-      result.leader = verb.client->LeaderAt(result.node);  // the reply with an entry names none
+      result.leader = verb.client->LeaderAt(result.node);  // The reply may not name the leader.
     }
     text::Json json = OperationJson(asked, result, true);
     json["entry"] = result.range.entries.empty()
@@ -109,7 +109,7 @@ int RunGet(const Invocation& verb, const std::string& key, bool raw, NodeId stal
 int RunRange(const Invocation& verb, const api::RangeCall& range, NodeId stale_node,
              bool descending) {
   client::RangeRead read;
-  text::Json last;  // an entry that is not yet printed
+  text::Json last;  // Held back, because the final entry may get the field "more".
   const auto print_last = [&] {
     if (!last.is_null()) {
       *verb.streams.out << text::Dump(last) << "\n";
@@ -217,7 +217,7 @@ int RunWatch(const Invocation& verb, api::RangeCall range, const std::optional<R
   ops::WatchQuery query = verb.client->WatchOf(range);
   bool reached = true;
   while (verb.streams.out->good()) {
-    // After a failure, one output comes without previous values, and each is read by itself.
+    // After a failure, fetch one batch of events without previous values, and read those singly.
     const bool reads_each = previous && !query.previous;
     ops::Watch watch(query, client::Client::kTerms);
     const client::OperationResult result = verb.client->Drive(watch, [&] {

@@ -1,5 +1,6 @@
 #pragma once
-// The verbs that read keys, now or in the past, and those that write without a transaction.
+// Implements the commands that read keys, and those that write without a transaction. Each function
+// prints its result and returns the exit code.
 
 #include <cstdint>
 #include <optional>
@@ -9,21 +10,21 @@
 
 namespace cairn::cli {
 
-/// A value of "-" means standard input to its end.
+/// Reads the value from standard input if `value` is "-".
 int RunPut(const Invocation& verb, const std::string& key, const std::string& value);
 int RunDel(const Invocation& verb, const std::string& key);
-/// `raw`: prints the bytes without a newline. `stale_node`: reads this node's own state, if not 0.
+/// Prints a value, without a newline if `raw`. A nonzero `stale_node` answers from its local state.
 int RunGet(const Invocation& verb, const std::string& key, bool raw, NodeId stale_node);
-/// Prints the value that a key had. `call`: of one key, with the view kAt.
+/// Prints a past value of a key. `call` must cover one key and have the view kAt.
 int RunGetAt(const Invocation& verb, const api::RangeCall& call, bool raw, NodeId stale_node);
-/// Prints one entry per line: key and value, or the key alone; or only their number.
+/// Prints one line per entry, or only the count if the call asks for that.
 int RunRange(const Invocation& verb, const api::RangeCall& range, NodeId stale_node,
              bool descending);
 int RunHistory(const Invocation& verb, const std::string& key, std::uint64_t limit);
-/// Ends reads of the store as it was before this revision (api/compaction.h).
+/// Makes the revisions before `first` unreadable (api/compaction.h).
 int RunCompact(const Invocation& verb, Revision first);
-/// Prints the changes of a range as they come, from revision `first` on (nothing: from now on), until
-/// the process is ended. `previous`: with what was there before.
+/// Prints the changes of a range from revision `first` (default: the next change) until the process
+/// is stopped or an error occurs. `previous` adds the replaced values.
 int RunWatch(const Invocation& verb, api::RangeCall range, const std::optional<Revision>& first,
              bool previous);
 

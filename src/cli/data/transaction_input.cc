@@ -34,12 +34,12 @@ Status Wrong(const Line& line, std::size_t at, const std::string& why) {
   return Status::Usage(text::Mistake(line, at, why));
 }
 
-/// The first place from `at` on that has none of the characters.
+/// Returns the first offset from `offset` on whose byte is not among `characters`.
 std::size_t Skip(const Line& line, std::size_t at, std::string_view characters = " \t\r") {
   return std::min(line.text.find_first_not_of(characters, at), line.text.size());
 }
 
-/// The one word, with or without quotes, between two places of a comparison.
+/// Parses the single word, quoted or not, between two offsets of a comparison.
 Result<std::string> OneWord(const Line& line, std::size_t begin, std::size_t end) {
   std::size_t at = 0;
   const Result<CommandLine> words = terminal::ParseWords(line.text.substr(begin, end - begin), &at);
@@ -77,10 +77,10 @@ Result<Compare> WithOperand(Compare compare, const Line& line, std::size_t at) {
   return compare;
 }
 
-/// What stands before the first parenthesis; null if it is nothing that can be compared.
+/// Returns the field named before the first parenthesis, or null if there is no such field.
 const json::FieldName* FieldOf(const Line& line) {
   std::string_view word = text::Trim(line.text.substr(0, line.text.find('(')));
-  // As etcdctl takes them.
+  // etcdctl accepts these abbreviations.
   word = terminal::SameWord(word, "c") ? "create" : terminal::SameWord(word, "m") ? "mod" : word;
   const auto* const field = std::ranges::find_if(json::kFields, [&](const json::FieldName& known) {
     return terminal::SameWord(word, known.name) || terminal::SameWord(word, known.etcd);
@@ -88,7 +88,7 @@ const json::FieldName* FieldOf(const Line& line) {
   return field == json::kFields.end() ? nullptr : field;
 }
 
-/// value("key") = "operand"
+/// Parses `value("key") = "operand"`.
 Result<Compare> ParseCompare(const Line& line) {
   const json::FieldName* const field = FieldOf(line);
   const std::size_t open = line.text.find('(');
@@ -96,7 +96,7 @@ Result<Compare> ParseCompare(const Line& line) {
     return Wrong(line, Skip(line, 0),
                  std::string(kCompareForm) + "; put an empty line before the operations");
   }
-  // The closing parenthesis is the first one behind the key, which may be quoted.
+  // The closing parenthesis is the first one after the key, which may be quoted.
   std::size_t close = open;
   char quote = '\0';
   while (close < line.text.size() && (quote != '\0' || line.text[close] != ')')) {
@@ -116,11 +116,11 @@ Result<Compare> ParseCompare(const Line& line) {
   const Result<std::string> key = OneWord(line, open + 1, close);
   CAIRN_RETURN_IF_ERROR(key.status());
   Compare compare{.keys = {key.value(), {}}, .field = field->field};
-  // All signs in a row are the relation: >= is not > with an operand that begins with =.
+  // Take the whole run of signs, so that >= is not read as > with an operand that begins with =.
   const std::size_t relation = Skip(line, close + 1);
   std::size_t behind = Skip(line, relation, "=!<>");
   std::string signs(line.text.substr(relation, behind - relation));
-  if (signs.empty()) {  // It may stand between quotes.
+  if (signs.empty()) {  // The relation may be quoted.
     behind = std::min(line.text.find_first_of(" \t", relation), line.text.size());
     const Result<std::string> word = OneWord(line, relation, behind);
     signs = word.ok() ? word.value() : "";
@@ -131,10 +131,10 @@ Result<Compare> ParseCompare(const Line& line) {
   return WithOperand(std::move(compare), line, Skip(line, behind));
 }
 
-/// `text` has LF at the end of each line.
+/// Each line of `text` must end with LF.
 Result<api::Transaction> ParseParts(std::string_view text) {
   api::Transaction transaction;
-  int part = 0;  // comparisons, then, else
+  int part = 0;  // 0: comparisons, 1: then, 2: else.
   bool is_first = true;
   text::LineReader reader(text);
   while (const std::optional<Line> line = reader.Next()) {
@@ -145,7 +145,7 @@ Result<api::Transaction> ParseParts(std::string_view text) {
       ++part;
       continue;
     }
-    // Empty lines before the first comparison end nothing.
+    // Empty lines before the first comparison do not end a part.
     part = std::exchange(is_first, false) && FieldOf(*line) != nullptr ? 0 : part;
     if (part == 0) {
       Result<Compare> compare = ParseCompare(*line);
@@ -196,10 +196,10 @@ Result<api::Transaction> ParseEitherForm(std::string_view text) {
                    : Status::Usage(text::MistakeIn(bare, at, json.status().message()));
 }
 
-/// What stands behind the name of an operation.
+/// The arguments that follow the name of an operation.
 struct OperationWords {
-  std::vector<std::string> keys;    // and the value of a put
-  std::vector<std::size_t> places;  // of the keys
+  std::vector<std::string> keys;    // The positional arguments, including the value of a put.
+  std::vector<std::size_t> places;  // Where each of `keys` begins in the line.
   std::optional<std::string> to;
   bool prefix = false;
   bool from_key = false;
@@ -310,7 +310,7 @@ Result<api::TxnOperation> PutOf(const OperationWords& words, const Line& line) {
                                        .keep_lease = words.keep_lease});
 }
 
-/// The keys of a get or a del.
+/// Returns the key or range of a get or a del.
 Result<api::KeySpan> SpanOf(const OperationWords& words, const Line& line) {
   const std::vector<std::string>& given = words.keys;
   const int options = (words.to ? 1 : 0) + (words.prefix ? 1 : 0) + (words.from_key ? 1 : 0);

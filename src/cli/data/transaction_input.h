@@ -1,6 +1,6 @@
 #pragma once
-// Transactions as people write them. The input is JSON (transaction_json.h), or has the form of
-// etcdctl: comparisons, an empty line, operations, an empty line, operations for the other case:
+// Parses the transactions that people write. The input is JSON (api/json/transaction_json.h), or
+// has etcdctl's three parts: comparisons, operations on success, and operations on failure.
 //
 //   value("a") = "1"
 //
@@ -8,8 +8,8 @@
 //
 //   get a
 //
-// Lines may be indented, and those that begin with # count as not written. Mistakes are Usage, in
-// the form of base/text/mistake.h.
+// Lines may be indented, and lines that begin with # are ignored. Invalid input yields kUsage, with
+// a message in the format of base/text/mistake.h.
 
 #include <string_view>
 
@@ -21,8 +21,8 @@ namespace cairn::cli {
 
 [[nodiscard]] Result<api::Transaction> ParseTransaction(std::string_view bytes);
 
-/// put KEY VALUE, get KEY or del KEY, with --to END and the options that etcdctl has for them.
-/// Unlike etcdctl, it refuses a second key, which is often the rest of a key that lacks its quotes.
+/// Parses put KEY VALUE, get KEY or del KEY, with --to END and etcdctl's options. Unlike etcdctl,
+/// rejects a second key, which is often the rest of a key that lacks its quotes.
 [[nodiscard]] Result<api::TxnOperation> ParseOperation(const text::Line& line);
 
 }  // namespace cairn::cli

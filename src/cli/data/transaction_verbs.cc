@@ -51,7 +51,7 @@ text::Json EntriesJson(const std::vector<api::Entry>& entries) {
   return json;
 }
 
-/// Makes the change if the condition holds, else reads what is there.
+/// Builds a transaction that makes the change if the condition holds, and otherwise reads the key.
 api::Transaction Conditional(const std::string& key, const api::TxnOperation& change,
                              const Condition& condition) {
   return {.compares = ComparesOf(key, condition),
@@ -59,7 +59,7 @@ api::Transaction Conditional(const std::string& key, const api::TxnOperation& ch
           .otherwise = {api::TxnGet{.keys = {key, {}}}}};
 }
 
-/// What may surprise the writer of a transaction: that nothing ran, or that many keys went.
+/// Describes effects that may surprise the user: no operation ran, or several keys were deleted.
 std::string EffectText(const api::Transaction& transaction, bool held,
                        const api::TxnResult& returned) {
   if (held && transaction.then.empty()) {
@@ -72,7 +72,7 @@ std::string EffectText(const api::Transaction& transaction, bool held,
   return deleted > 1 ? text::CountText(deleted) + " keys deleted, " : "";
 }
 
-/// Reads the whole range of a get whose result was cut.
+/// Reads the whole range of a get whose result was truncated.
 Status ReadWholeRange(client::Client* client, const api::TxnGet& get, Revision revision,
                       api::TxnPart* part) {
   api::RangeCall range{.from = get.keys.from,
@@ -106,14 +106,14 @@ int ExitCodeOfWrite(const Invocation& verb, const client::OperationResult& resul
   return AfterWrite(verb.streams, result.ok(), Written(verb.streams, result.code));
 }
 
-/// A failed condition is no error of its own, because the other branch has run.
+/// A failed condition keeps its exit code even if the else branch wrote.
 int ExitCodeOfTxn(const Invocation& verb, const TxnOutcome& done) {
   const int code =
       Written(verb.streams, done.missing.ok() ? done.result.code : done.missing.code());
   return AfterWrite(verb.streams, code != ExitCode(done.result.code) && done.wrote, code);
 }
 
-/// The client names the request, which is a transaction. The user has typed `op`.
+/// Replaces "txn" in the client's timeout message by `op`, the command that the user typed.
 void NameTheVerb(const std::string& op, client::OperationResult* result) {
   const std::string name = api::NameOf(Op::kTxn);
   const std::size_t at = result->message.find(name);
@@ -122,7 +122,7 @@ void NameTheVerb(const std::string& op, client::OperationResult* result) {
   }
 }
 
-/// `lease`: that was made for the key; 0: none.
+/// `lease` is the lease that was granted for the key, or 0.
 int SayChange(const Invocation& verb, const std::string& op, const std::string& key, bool is_delete,
               TxnOutcome done, api::LeaseId lease = 0) {
   client::OperationResult& result = done.result;
@@ -198,7 +198,7 @@ TxnOutcome CompleteOutcome(client::Client* client, const api::Transaction& trans
   std::vector<api::TxnPart>& parts = done.returned.parts;
   VisitParts(transaction, done.returned, [&](const auto& operation, const auto& part) {
     if (done.missing.ok() && IsCut(operation, part)) {
-      // A get beside writes may have seen a state that no revision has.
+      // A get in a transaction that wrote may have seen a state that matches no revision.
       const auto* const get = done.wrote ? nullptr : std::get_if<api::TxnGet>(&operation);
       done.missing = get == nullptr
                          ? Status::Other(CutText(operation))

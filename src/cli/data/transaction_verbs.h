@@ -1,7 +1,7 @@
 #pragma once
-// The verbs that need a transaction: put and del under a condition, del of a range, cas, txn.
-// With `previous` they print what was replaced or deleted. If a condition does not hold, they print
-// what is there, and return 3.
+// Implements the commands that need a transaction: conditional put and del, del of a range, cas and
+// txn. Each Run function returns the exit code. With `previous` it prints the replaced or deleted
+// entries. If a Condition fails, it prints the key's current state and returns 3.
 
 #include <cstdint>
 #include <optional>
@@ -12,7 +12,7 @@
 
 namespace cairn::cli {
 
-/// What must hold of a key before it is changed. All that is set must hold.
+/// The preconditions for changing a key. All that are set must hold.
 struct Condition {
   bool absent = false;
   std::optional<Revision> revision = {};
@@ -24,32 +24,31 @@ struct Condition {
 struct TxnOutcome {
   client::OperationResult result;
   api::TxnResult returned;
-  bool lost = false;    ///< A late retry was answered, and the node no longer had `returned`.
+  bool lost = false;    ///< The node answered a late retry, and no longer had `returned`.
   bool wrote = false;   ///< A key was put or deleted. With `lost`, any write of the branch counts.
   Status missing = {};  ///< Not ok if `returned` lacks entries that the transaction asked for.
 };
 
-/// Decodes the result of a transaction. If the transaction wrote nothing, also reads the entries that
-/// exceeded the limits of a result.
+/// Decodes the result of a transaction. If the transaction wrote nothing, also reads the entries
+/// that exceeded the size limits of a result.
 [[nodiscard]] TxnOutcome CompleteOutcome(client::Client* client,
                                          const api::Transaction& transaction,
                                          client::OperationResult result);
 
-/// `lease`: attaches the key to it; 0: to none.
+/// Puts the key if `condition` holds, and attaches it to `lease` unless that is 0.
 int RunPutIf(const Invocation& verb, const std::string& key, const std::string& value,
              const Condition& condition, bool previous, api::LeaseId lease);
-/// The same with a lease that is made for this key, and ended if the put is surely not applied.
+/// Like RunPutIf, but grants a new lease, which it revokes if the put definitely was not applied.
 int RunPutFor(const Invocation& verb, const std::string& key, const std::string& value,
               const Condition& condition, bool previous, std::uint32_t seconds);
 int RunCas(const Invocation& verb, const std::string& key, const std::string& old,
            const std::string& value);
 int RunDelIf(const Invocation& verb, const std::string& key, const Condition& condition,
              bool previous);
-/// Deletes the keys from `from` on and before `to` (empty: all).
-/// One transaction deletes them all.
+/// Deletes the keys in [from, to) in one transaction. An empty `to` means no upper bound.
 int RunDelRange(const Invocation& verb, const std::string& from, const std::string& to,
                 bool previous);
-/// `text`: as ParseTransaction takes it.
+/// Runs the transaction in `text`; see ParseTransaction for the format.
 int RunTxn(const Invocation& verb, const std::string& text);
 
 }  // namespace cairn::cli

@@ -50,7 +50,7 @@ _cairn() {
 complete -F _cairn cairn
 )sh";
 
-/// The words that bash offers as the value, or @file or @directory.
+/// Returns the choices that bash offers for the value, or @file or @directory.
 std::string BashValues(const OptionDoc& option) {
   return option.kind == OptionDoc::Kind::kFile        ? "@file"
          : option.kind == OptionDoc::Kind::kDirectory ? "@directory"
@@ -84,7 +84,7 @@ std::string BashCases(const VerbDoc& verb) {
          "'\n      options='" + options + "'\n      values=(" + values + " ) ;;\n" + inner_cases;
 }
 
-/// `text` for use between single quotes, with a backslash before each of the characters `special`.
+/// Escapes `text` for single quotes, and puts a backslash before each character in `special`.
 std::string ZshEscaped(const std::string& text, std::string_view special) {
   std::string escaped;
   for (const char letter : text) {
@@ -102,10 +102,10 @@ std::string ZshAction(const OptionDoc& option) {
                                   : "(" + CLI::detail::join(option.choices, " ") + ")";
 }
 
-/// ":MESSAGE:ACTION" for _arguments.
+/// Returns ":MESSAGE:ACTION" for _arguments.
 std::string ZshValue(const OptionDoc& option) {
   const std::string action = ZshAction(option);
-  // A bare message in the place of an argument would keep options from being completed there.
+  // A bare message at an argument's position would keep options from being completed there.
   return ":" + ZshEscaped(option.value, "\\:") + ":" +
          (action == " " && option.names.empty() ? "_guard \"^-*\" \"" + option.value + "\""
                                                 : action);
@@ -117,7 +117,7 @@ std::string ZshFunctionName(const VerbDoc& verb) {
   return name;
 }
 
-/// The end of the call of _arguments for a verb that has verbs, and the choice among them.
+/// Returns the end of the _arguments call for a command with subcommands, and the dispatch to them.
 std::string ZshVerbChoice(const VerbDoc& verb) {
   std::string listed;
   std::string cases;
@@ -127,7 +127,7 @@ std::string ZshVerbChoice(const VerbDoc& verb) {
     for (const std::string& alias : inner.aliases) {
       cases += " | " + alias;
     }
-    // The arguments of help are the verbs.
+    // The arguments of help are command names.
     cases += inner.Path() == "help"
                  ? ") if [[ $words[2] == -* ]]; then _cairn_help; else _cairn; fi"
                  : ") " + ZshFunctionName(inner);

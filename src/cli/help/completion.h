@@ -1,5 +1,5 @@
 #pragma once
-// The scripts with which shells complete verbs, options and their values.
+// Generates the shell scripts that complete commands, options and option values.
 
 #include <string>
 
@@ -7,9 +7,9 @@
 
 namespace cairn::cli {
 
-/// To be sourced. It does not need the package bash-completion.
+/// Returns a script to be sourced. It does not need the bash-completion package.
 [[nodiscard]] std::string BashCompletion(const VerbDoc& program);
-/// To be sourced after compinit, or saved as _cairn in a directory of $fpath.
+/// Returns a script to be sourced after compinit, or saved as _cairn in a directory of $fpath.
 [[nodiscard]] std::string ZshCompletion(const VerbDoc& program);
 
 }  // namespace cairn::cli

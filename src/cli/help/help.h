@@ -1,5 +1,5 @@
 #pragma once
-// `cairn help` and `cairn version`.
+// Implements `cairn help` and `cairn version`.
 
 #include <CLI/CLI.hpp>
 
@@ -7,7 +7,7 @@
 
 namespace cairn::cli {
 
-/// Adds both verbs. They describe `app` as it is when they run.
+/// Adds both commands. They describe `app` as it is when they run.
 void AddHelp(CLI::App* app, int* exit_code, const Streams& streams);
 
 }  // namespace cairn::cli

@@ -12,7 +12,7 @@ constexpr std::size_t kHelpColumns = 80;
 /// A longer label gets a line of its own.
 constexpr std::size_t kLongestHelpLabel = 22;
 
-/// `line`, continued by the words of `text`. Further lines begin below its first word.
+/// Appends `text` to `line` and wraps it. Further lines are aligned with the start of `text`.
 std::string WrappedBehind(std::string line, const std::string& text) {
   const std::size_t indent = line.size();
   std::string done;

@@ -1,5 +1,5 @@
 #pragma once
-// The help as a terminal shows it.
+// Formats the help for a terminal.
 
 #include <string>
 
@@ -7,9 +7,9 @@
 
 namespace cairn::cli {
 
-/// The help of a verb or of the program, wrapped at 80 columns. Examples are not wrapped.
+/// Returns the help of a command or of the root, wrapped at 80 columns except for the examples.
 [[nodiscard]] std::string HelpText(const VerbDoc& verb);
-/// "Usage: cairn put KEY VALUE [OPTIONS]", one line for each form.
+/// Returns "Usage: cairn put KEY VALUE [OPTIONS]", with one line for each form.
 [[nodiscard]] std::string UsageText(const VerbDoc& verb);
 
 }  // namespace cairn::cli

@@ -6,7 +6,7 @@
 namespace cairn::cli {
 namespace {
 
-/// `text` as roff prints it unchanged, so that a command can be copied from the page.
+/// Escapes `text` so that roff prints it unchanged, and a command can be copied from the page.
 std::string Roff(const std::string& text) {
   static const std::map<char, const char*> escapes = {
       {'\\', "\\e"},  {'-', "\\-"},   {'\'', "\\(aq"}, {'`', "\\(ga"},

@@ -1,5 +1,5 @@
 #pragma once
-// The help as man pages.
+// Formats the help as man pages.
 
 #include <map>
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace cairn::cli {
 
-/// By file name: cairn.1, and cairn-VERB.1 for each verb of the program, with the verbs below it.
+/// Returns the pages by file name: cairn.1, and cairn-COMMAND.1 for each top-level command.
 [[nodiscard]] std::map<std::string, std::string> ManPages(const VerbDoc& program);
 
 }  // namespace cairn::cli

@@ -19,8 +19,8 @@ bool IsCommonOption(const OptionDoc& option) {
   return IsAmong(option.names.back(), {"--config", "--key", "--timeout", "--json"});
 }
 
-/// CLI11 appends the descriptions of an option's checks to the name of its type, with colons, as in
-/// "FORMAT:{text,json}". Keeps a set of choices, and the single words that the command's author wrote.
+/// CLI11 appends the descriptions of an option's checks to its type name, as in
+/// "FORMAT:{text,json}". Keeps only the set of choices and the one-word type names.
 void ReadTypeName(const std::string& type, OptionDoc* doc) {
   using CLI::detail::type_name;
   for (const std::string& part : CLI::detail::split(type, ':')) {
@@ -35,7 +35,7 @@ void ReadTypeName(const std::string& type, OptionDoc* doc) {
   }
 }
 
-/// The description, in lower case at its start, with the default and the environment variable.
+/// Returns the description with a lower-case start, the default and the environment variable.
 std::string OptionText(const CLI::Option& option) {
   std::string text = option.get_description();
   if (text.size() > 1 && std::isupper(static_cast<unsigned char>(text[1])) == 0) {
@@ -63,7 +63,7 @@ VerbDoc DescribeVerb(const CLI::App& app, const std::string& command) {
   verb.name = command.substr(command.rfind(' ') + 1);
   verb.command = command;
   verb.summary = app.get_description();
-  // The parser copies a footer into the verbs that are added after it.
+  // The parser copies a footer into the subcommands that are added after it.
   if (app.get_parent() == nullptr || app.get_parent()->get_footer() != app.get_footer()) {
     verb.notes = app.get_footer();
   }
@@ -93,7 +93,7 @@ VerbDoc DescribeVerb(const CLI::App& app, const std::string& command) {
   return verb;
 }
 
-/// Gives `example` to the innermost verb that it runs.
+/// Adds `example` to the innermost command that it runs.
 void PlaceExample(std::string_view example, VerbDoc* verb) {
   const std::string line = std::string(example.substr(example.find(kProgramName))) + " ";
   for (VerbDoc& inner : verb->verbs) {

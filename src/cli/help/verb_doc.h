@@ -1,6 +1,6 @@
 #pragma once
-// The verbs and their options in the user's terms, read from the parser's definitions. The help, the man
-// pages, the completion and the usage errors are all made from this.
+// Describes the commands and their options in the user's terms, derived from the parser's
+// definitions. It is the one source of the help, man pages, shell completion and usage errors.
 
 #include <CLI/CLI.hpp>
 #include <string>
@@ -9,50 +9,50 @@
 
 namespace cairn::cli {
 
-/// An option, or an argument that is known by its position.
+/// An option or a positional argument.
 struct OptionDoc {
   enum class Kind { kOther, kFile, kDirectory, kTime };
 
-  std::vector<std::string> names;  ///< "-o", "--out"; none for an argument.
-  std::string value;               ///< "FILE", "text|json"; empty for a flag.
+  std::vector<std::string> names;  ///< Such as "-o" and "--out"; empty for an argument.
+  std::string value;               ///< Such as "FILE" or "text|json"; empty for a flag.
   std::vector<std::string> choices;
   std::string text;
   Kind kind = Kind::kOther;
   bool required = false;
   bool repeats = false;
 
-  /// "-o, --out FILE", "KEY".
+  /// Returns a label such as "-o, --out FILE" or "KEY".
   [[nodiscard]] std::string Label() const;
 };
 
-/// A verb, or the program itself.
+/// A command, or the root, which is `cairn` itself.
 struct VerbDoc {
   std::string name;     ///< "grant"
   std::string command;  ///< "cairn lease grant"
-  std::string group;    ///< Of the program's own verbs only.
+  std::string group;    ///< The heading in the help; set only for top-level commands.
   std::string summary;
-  std::string notes;  ///< One paragraph a line. Lines that begin with a space are not wrapped.
+  std::string notes;  ///< One paragraph per line. Indented lines are not wrapped.
   std::vector<std::string> aliases;
   std::vector<std::string> examples;
   std::vector<OptionDoc> arguments;
   std::vector<OptionDoc> options;
   std::vector<VerbDoc> verbs;
-  bool needs_verb = false;  ///< It does nothing without one of `verbs`.
+  bool needs_verb = false;  ///< The command does nothing by itself.
 
-  /// By name or alias. Null if there is none.
+  /// Returns the subcommand with this name or alias, or null.
   [[nodiscard]] const VerbDoc* FindVerb(std::string_view word) const;
-  /// By one of its names, with the dashes. Null if there is none.
+  /// Returns the option with this name, which includes the dashes, or null.
   [[nodiscard]] const OptionDoc* FindOption(std::string_view word) const;
-  /// "lease grant"; empty for the program.
+  /// Returns the name without "cairn", such as "lease grant"; empty for the root.
   [[nodiscard]] std::string Path() const;
-  /// The forms of the command line: "cairn put KEY VALUE [OPTIONS]".
+  /// Returns the forms of the command line, such as "cairn put KEY VALUE [OPTIONS]".
   [[nodiscard]] std::vector<std::string> Usages() const;
-  /// Its first example, or else that of its first verb; empty if there is none.
+  /// Returns the first example of this command, else of its first subcommand, else "".
   [[nodiscard]] std::string FirstExample() const;
 };
 
 [[nodiscard]] OptionDoc DescribeOption(const CLI::Option& option);
-/// The program with all its verbs, in the order of their groups. Its options are those that most verbs share.
+/// Returns the root with all commands, ordered by group. The root lists the common options.
 [[nodiscard]] VerbDoc DescribeProgram(const CLI::App& app);
 
 }  // namespace cairn::cli

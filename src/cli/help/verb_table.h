@@ -1,6 +1,6 @@
 #pragma once
-// What the help knows of the verbs beyond their definitions: their groups, their examples, and the other
-// words that people try for them. A new verb needs a place in a group, and an example.
+// Lists what the help needs beyond the parser's definitions: the groups, examples and synonyms of
+// the commands. Every new command needs a group and an example.
 
 #include <span>
 #include <string_view>
@@ -9,25 +9,25 @@ namespace cairn::cli {
 
 struct VerbGroup {
   std::string_view title;
-  std::string_view verbs;  ///< In the order of the help, with spaces between them.
+  std::string_view verbs;  ///< Separated by spaces, in the order of the help.
 };
 [[nodiscard]] std::span<const VerbGroup> VerbGroups();
 
-/// Lines for a shell. Each belongs to the verb that it runs; a verb's first one stands in the overview.
+/// Returns shell lines. Each belongs to the command that it runs; overviews show a command's first.
 [[nodiscard]] std::span<const std::string_view> VerbExamples();
 
 struct VerbSynonym {
   std::string_view word;
-  std::string_view verb;  ///< "del", "member remove"
+  std::string_view verb;  ///< Such as "del" or "member remove".
 };
-/// Returns words of other tools, for which the error suggests a command.
+/// Returns the command names of other tools, for which the usage error suggests cairn's command.
 [[nodiscard]] std::span<const VerbSynonym> VerbSynonyms();
 
 struct CommonCommand {
   std::string_view usage;
   std::string_view purpose;
 };
-/// Returns the commands that most people need. The program's help lists them first.
+/// Returns the commands that most people need. `cairn help` lists them first.
 [[nodiscard]] std::span<const CommonCommand> CommonCommands();
 
 }  // namespace cairn::cli

@@ -29,7 +29,7 @@ struct ConsoleCommand {
   std::string_view name;
   std::string_view form;
   std::string_view what;
-  const char* list = nullptr;  ///< The JSON field that gets the command's lines of data.
+  const char* list = nullptr;  ///< The JSON array that collects the command's data lines.
 };
 
 constexpr ConsoleCommand kConsoleCommands[] = {
@@ -104,15 +104,14 @@ std::string ConsoleHelp() {
          "\\xNN. A line that begins with # is a comment.\n";
 }
 
-/// Returns true for an operation on one key without options, whose arguments are data even if they begin
-/// with a dash.
+/// Returns true for an operation without options. Its arguments are data even with a leading dash.
 bool IsPlainOperation(std::string_view name, std::size_t arguments) {
   constexpr std::pair<std::string_view, std::size_t> kForms[] = {
       {"put", 2}, {"get", 1}, {"del", 1}, {"cas", 3}, {"history", 1}, {"scan", 0}, {"scan", 1}};
   return std::ranges::count(kForms, std::pair(name, arguments)) > 0;
 }
 
-/// Returns N for the line `get KEY --stale --node N` with its options in any order, and 0 for all other lines.
+/// Returns N for `get KEY --stale --node N` with the options in any order, and 0 for other lines.
 NodeId NodeOfStaleGet(std::string_view name, const std::vector<std::string>& arguments) {
   if (name != "get" || arguments.size() != 4) {
     return 0;
@@ -124,13 +123,13 @@ NodeId NodeOfStaleGet(std::string_view name, const std::vector<std::string>& arg
              : 0;
 }
 
-/// A stream that passes its text on as soon as a line is complete.
+/// A stream that passes its text to a callback as soon as a line is complete.
 class LineStream : private std::stringbuf, public std::ostream {
  public:
   explicit LineStream(Shell::Print print) : std::ostream(this), print_(std::move(print)) {
     setf(std::ios::unitbuf);
   }
-  /// Completes a last line without a line end, as `get --raw` prints it.
+  /// Terminates a last line that has no newline, as `get --raw` prints it.
   void EndLine() { *this << (view().empty() ? "" : "\n"); }
 
  private:
@@ -145,7 +144,7 @@ class LineStream : private std::stringbuf, public std::ostream {
   Shell::Print print_;
 };
 
-/// Adds a command's output to the console's one object. Lines of data go into the array `list`, if there is one.
+/// Merges a command's output into the reply's JSON. Data lines go into the array `list`, if set.
 void MergeJsonOutput(const std::string& output, const char* list, text::Json* object) {
   const text::Json line = text::Json::parse(output, nullptr, /*allow_exceptions=*/false);
   if (!line.is_object()) {
@@ -219,7 +218,8 @@ bool Shell::Execute(const std::string& line, std::size_t number) {
   }
   if (reply.result.code == Code::kUnknownOutcome ||
       reply.exit_code == ExitCode(Code::kUnknownOutcome)) {
-    // The nodes learn that nobody awaits the reply, so their traces show no acknowledgement.
+    // Closing tells the nodes that nobody awaits the reply, so their traces show no
+    // acknowledgement.
     for (const config::NodeAddress& node : client_->nodes()) {
       client_->link(node.id).Close();
     }
@@ -297,7 +297,7 @@ Shell::Reply Shell::Dispatch(const std::string& name, const Arguments& arguments
   return RunCommandLine(name, std::move(words));
 }
 
-// Scripts pipe these operations by the thousand, and a parser takes longer to build than they take to run.
+// Bypasses the parser: scripts pipe thousands of these, and building a parser costs more than each.
 Shell::Reply Shell::RunOperation(const std::string& name, const Arguments& arguments,
                                  NodeId stale_node) {
   const std::string key = arguments.empty() ? "" : arguments.front();

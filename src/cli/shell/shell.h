@@ -1,9 +1,9 @@
 #pragma once
-// The client's console, `cairn client ID`. It runs the operations on one key itself, and passes the other
-// lines to the parser of the command line, so that they take the same options as in a shell.
+// The client's console, `cairn client ID`. It runs simple operations itself, and passes other lines
+// to the command-line parser, so that they take the same options as in a shell.
 //
-// With --json, each line gets exactly one JSON object, even an empty line or a comment. Its fields are those of
-// OperationJson and those of the command.
+// With --json, each line gets exactly one JSON object, even an empty line or a comment. The object
+// has the fields of OperationJson and those of the command.
 
 #include <functional>
 #include <string>
@@ -23,27 +23,27 @@ class Shell {
  public:
   using Print = std::function<void(const std::string& text)>;
 
-  /// `print` gets complete answers with their newlines, and flushes. `note` gets additional
-  /// remarks. The client is not owned. `to_terminal`: see ShownValue.
+  /// `print` receives complete replies with their newlines, and must flush. `note` receives side
+  /// remarks. `to_terminal` quotes values that have control characters. Does not own `client`.
   Shell(client::Client* client, bool json, Print print, Print note, bool to_terminal = false);
 
-  /// Executes one line. False if it was the command to leave. With a `number`, a mistake is shown
-  /// with its line.
+  /// Executes one line, and returns false if it was the exit command. If `number` is not 0, a usage
+  /// error shows the line and this number.
   bool Execute(const std::string& line, std::size_t number = 0);
-  /// The exit code of the last command that failed; 0 if none did.
+  /// Returns the exit code of the last command that failed, or 0.
   [[nodiscard]] int exit_code() const { return exit_code_; }
 
-  /// For completion with TAB.
+  /// Returns the names that TAB completes.
   [[nodiscard]] static std::vector<std::string> CommandNames();
 
  private:
-  /// A request and its result; `text` is for people, `more` for JSON.
+  /// A request and its result. `text` is for people, and `extra_json` for --json.
   struct Reply {
     Asked asked = {};
     client::OperationResult result = {};
     std::string text = {};
     text::Json more = text::Json::object();
-    int exit_code = 0;  ///< Of a line that RunCommand has run.
+    int exit_code = 0;  ///< Set only by RunCommand.
     bool leave = false;
   };
   using Arguments = std::vector<std::string>;
@@ -53,7 +53,7 @@ class Shell {
   Reply Dispatch(const std::string& name, const Arguments& arguments);
   Reply RunOperation(const std::string& name, const Arguments& arguments, NodeId stale_node = 0);
   Reply RunOnNodes(const std::string& name, const Arguments& arguments);
-  /// Runs `cairn WORDS` with the console's client.
+  /// Runs `cairn ARGS` with the console's client.
   Reply RunCommandLine(const std::string& name, Arguments words);
   /// Turns the output and the exit code of `run` into the console's reply.
   Reply RunCommand(const std::string& name, const std::function<int(const Invocation&)>& run);
@@ -66,7 +66,7 @@ class Shell {
   int exit_code_ = 0;
 };
 
-/// Adds `cairn client`. The pointers must stay valid until the parsing ends.
+/// Adds `cairn client`. The pointers must stay valid until parsing ends.
 void AddShell(CLI::App* app, GlobalOptions* global, int* exit_code, const Streams& streams);
 
 }  // namespace cairn::cli

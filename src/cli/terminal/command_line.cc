@@ -19,7 +19,7 @@ constexpr std::array<std::string_view, 3> kSpaceOnly = {"put", "get", "del"};
 
 bool IsSpace(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
 
-/// Takes arguments from the front of a text, one after the other.
+/// Consumes arguments from the front of a text.
 class Scanner {
  public:
   explicit Scanner(std::string_view text) : rest_(text) {}
@@ -29,9 +29,9 @@ class Scanner {
       rest_.remove_prefix(1);
     }
   }
-  /// What is not taken yet; after a failure it begins at the mistake.
+  /// Returns the unconsumed text. After a failure, it begins at the error.
   [[nodiscard]] std::string_view rest() const { return rest_; }
-  /// Requires: `place` is a part of the text.
+  /// Requires: `position` is a substring of the scanned text.
   Status Fail(std::string_view place, std::string why) {
     rest_ = place;
     return Status::Usage(std::move(why));
@@ -57,7 +57,7 @@ class Scanner {
     return taken;
   }
   /// Takes "{…}" or "[…]" up to the matching bracket, including commas, spaces and strings within.
-  /// Takes nothing unless `stop` holds right behind it, or the text ends there.
+  /// Takes nothing unless the text ends there or `stop` holds for what follows.
   std::optional<std::string_view> TakeBracketed(const std::function<bool(char)>& stop) {
     const std::size_t length = BracketedLength();
     const std::string_view behind = Trim(rest_.substr(length));
@@ -92,7 +92,7 @@ class Scanner {
   }
 
  private:
-  /// Length up to the matching bracket; 0 if the text begins with no bracket, or none closes it.
+  /// Returns the length up to the matching bracket, or 0 if no bracket opens or none closes.
   [[nodiscard]] std::size_t BracketedLength() const {
     if (rest_.empty() || (rest_.front() != '{' && rest_.front() != '[')) {
       return 0;
@@ -145,7 +145,7 @@ class Scanner {
   std::string_view rest_;
 };
 
-/// Where, in what looks like JSON, a string begins with a curly quote; npos if nowhere.
+/// Returns the offset of the first string in JSON-like text that opens with a curly quote, or npos.
 std::size_t FindCurlyString(std::string_view json) {
   bool quoted = false;
   for (std::size_t i = 1; i < json.size(); ++i) {
@@ -161,7 +161,7 @@ std::size_t FindCurlyString(std::string_view json) {
   return std::string_view::npos;
 }
 
-/// Takes an argument, which ends where `stop` holds. `then` names what may follow it.
+/// Takes an argument, which ends where `stop` holds. `expected` names the separator for errors.
 Result<std::string> TakeArgument(Scanner* scanner, bool (*stop)(char), const char* then) {
   if (scanner->AtQuote()) {
     Result<std::string> quoted = scanner->TakeQuoted();
@@ -181,7 +181,7 @@ Result<std::string> TakeArgument(Scanner* scanner, bool (*stop)(char), const cha
 
 bool IsComma(char c) { return c == ','; }
 
-/// Adds the arguments in `part` of the line, which stand between commas or between spaces.
+/// Adds the arguments in `part` of the line, which are separated by commas or by spaces.
 Result<CommandLine> Split(CommandLine command, std::string_view line, std::string_view part,
                           bool at_commas, std::size_t* wrong_at) {
   Scanner scanner(part);

@@ -1,18 +1,17 @@
 #pragma once
-// Parses a line that a person or a script gives to a console: a word and its arguments. Two forms
-// mean the same:
+// Parses a line of a console into a command name and its arguments. Two forms are equivalent:
 //
-//   Operation(put, my key, "a, b")     between commas; spaces around arguments are ignored
-//   put "my key" "a, b"                between spaces
+//   Operation(put, my key, "a, b")     separated by commas; spaces around arguments are ignored
+//   put "my key" "a, b"                separated by spaces
 //
-// An argument that begins with a double or single quote ends with the same one. Between them the
-// escapes \" \' \\ \n \r \t \0 and \xNN have their usual meaning; elsewhere backslashes and quotes
-// are ordinary characters. An argument that begins with { or [ ends with the matching bracket, so
-// that JSON needs no quotes around it. In the first form the last parenthesis of the line closes
-// the list. A space before the opening parenthesis is allowed, but not after put, get and del,
-// whose arguments may begin with one. All bytes are allowed: UTF-8 needs no quotes. Only an
-// argument that begins with a curly quote, or has an invisible character at one end, is refused
-// without them (base/text/mistake.h). A line that begins with # is a comment.
+// - An argument may be enclosed in double or single quotes. Inside them, \" \' \\ \n \r \t \0 and
+//   \xNN are escapes; elsewhere backslashes and quotes are ordinary characters.
+// - An argument that begins with { or [ ends at the matching bracket, so JSON needs no quotes.
+// - In the first form, the line's last parenthesis closes the list. A space may precede the opening
+//   parenthesis, except after put, get and del, whose keys may begin with a parenthesis.
+// - All bytes are allowed, and UTF-8 needs no quotes. An unquoted argument is rejected only if it
+//   begins with a curly quote or has an invisible character at either end (base/text/mistake.h).
+// - A line that begins with # is a comment.
 
 #include <optional>
 #include <string>
@@ -27,23 +26,23 @@ namespace cairn::terminal {
 struct CommandLine {
   std::string word;  ///< As typed; empty if the line is empty or a comment.
   std::vector<std::string> arguments;
-  std::vector<std::size_t> places;  ///< Where in the line each argument begins.
+  std::vector<std::size_t> places;  ///< Where each argument begins in the line.
 
-  /// True if `word` is `name`. Upper and lower case count as equal.
+  /// Returns true if `name` equals `candidate`, ignoring case.
   [[nodiscard]] bool Is(std::string_view name) const;
 };
 
-/// Usage, with a sentence that says what is wrong with the line, and the place in `wrong_at`.
+/// Returns kUsage if the line is malformed, and then stores the position in `error_offset`.
 [[nodiscard]] Result<CommandLine> ParseCommandLine(std::string_view line,
                                                    std::size_t* wrong_at = nullptr);
-/// The same for arguments between spaces, without a word before them.
+/// Like ParseCommandLine, for space-separated arguments without a command name.
 [[nodiscard]] Result<CommandLine> ParseWords(std::string_view line, std::size_t* wrong_at);
 
-/// Reads all of `text` as a decimal number up to `last`; nothing if it is not one.
+/// Parses all of `text` as a decimal number of at most `max`. Returns nullopt otherwise.
 [[nodiscard]] std::optional<std::uint64_t> ParseNumber(std::string_view text, std::uint64_t last);
 
-/// Reads every argument as one or more node ids, "2" or "P2", with or without commas between them.
-/// Usage if one is not a node id.
+/// Parses node ids such as "2" or "P2". An argument may hold several ids, separated by commas or
+/// spaces. Returns kUsage if an id is invalid.
 [[nodiscard]] Result<std::vector<NodeId>> ParseNodeIds(const std::vector<std::string>& arguments);
 
 [[nodiscard]] bool SameWord(std::string_view a, std::string_view b);

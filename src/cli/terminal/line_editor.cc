@@ -52,7 +52,7 @@ std::size_t CommonLength(const std::string& a, const std::string& b) {
   return length;
 }
 
-/// Terminal columns of a UTF-8 text. The few characters that take two columns count as one.
+/// Returns the width of UTF-8 text in columns. Double-width characters count as one.
 std::size_t Columns(std::string_view text) {
   return static_cast<std::size_t>(std::ranges::count_if(
       text, [](char byte) { return (static_cast<unsigned char>(byte) & 0xC0) != 0x80; }));
@@ -67,13 +67,13 @@ sigset_t RedrawSignals() {
   return set;
 }
 
-/// True if another job has the terminal. Reading it or changing its mode would then stop this process.
+/// Returns true if another job has the terminal. A read or a mode change would stop this process.
 bool IsInBackground() {
   const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
   return foreground > 0 && foreground != ::getpgrp();
 }
 
-/// Reads standard input like read(2). If that is the terminal, it waits while another job has it.
+/// Reads standard input like read(2), but waits while another job has the terminal.
 ssize_t ReadInForeground(std::string* buffer) {
   // With SIGTTIN blocked, a read in the background fails with EIO, and the process keeps running.
   sigset_t stop;
@@ -82,7 +82,7 @@ ssize_t ReadInForeground(std::string* buffer) {
   ::pthread_sigmask(SIG_BLOCK, &stop, nullptr);
   for (;;) {
     const bool is_our_terminal = ::tcgetpgrp(STDIN_FILENO) > 0;
-    // A read that blocks would take the shell's next keys if this job lost the terminal meanwhile.
+    // A blocking read would steal the shell's next keys if this job lost the terminal meanwhile.
     pollfd input = {STDIN_FILENO, POLLIN, 0};
     ::poll(&input, 1, -1);
     const ssize_t got = ::read(STDIN_FILENO, buffer->data(), buffer->size());
@@ -132,7 +132,7 @@ struct LineEditor::Impl {
   std::vector<std::string> commands;
   // On a terminal.
   bool is_terminal = false;
-  EditLine* edit = nullptr;  // from the first line on
+  EditLine* edit = nullptr;  // Created for the first line.
   History* past = nullptr;
   system::FileDescriptor redraw_signals;
   // From a pipe.
@@ -142,7 +142,7 @@ struct LineEditor::Impl {
   // while it waits for a key.
   std::mutex drawing;
   bool waits_for_key = false;
-  bool continued = false;  // since the last redraw
+  bool continued = false;  // SIGCONT has arrived since the last redraw.
   Status error;
 
   ~Impl() {
@@ -197,7 +197,7 @@ struct LineEditor::Impl {
       }
       const std::size_t used = std::mbrtowc(character, &byte, 1, &state);
       if (used == static_cast<std::size_t>(-2)) {
-        continue;  // the character has more bytes
+        continue;  // The character has more bytes.
       }
       if (used == static_cast<std::size_t>(-1)) {
         *character = L'?';
@@ -206,12 +206,12 @@ struct LineEditor::Impl {
     }
   }
 
-  /// Releases `drawing` meanwhile, so that other threads may draw. Requires: this thread holds it.
+  /// Requires: this thread holds `draw_mutex`. Releases it while waiting, so that others may draw.
   void WaitForKey() {
     std::array<pollfd, 2> items = {{{STDIN_FILENO, POLLIN, 0}, {redraw_signals.get(), POLLIN, 0}}};
     while (items[0].revents == 0 || IsInBackground()) {
-      // In the background the keys are the shell's, and reading one would stop this process. No signal
-      // announces the return of a running job to the foreground.
+      // In the background, the keys belong to the shell, and reading one would stop this process.
+      // No signal announces that a running job has returned to the foreground, so poll for it.
       const bool in_background = IsInBackground();
       items[0].fd = in_background ? -1 : STDIN_FILENO;
       waits_for_key = true;
@@ -233,11 +233,11 @@ struct LineEditor::Impl {
     }
     el_resize(edit);
     if (std::exchange(continued, false)) {
-      // The shell may have changed the terminal's mode. libedit skips a change to the mode that it set
-      // last, so switch raw mode off and on.
+      // The shell may have changed the terminal's mode. libedit skips a change to the mode that it
+      // set last, so switch raw mode off and on.
       el_set(edit, EL_PREP_TERM, 0);
       el_set(edit, EL_PREP_TERM, 1);
-      std::printf("\r\x1b[J");  // The rows above are the shell's.
+      std::printf("\r\x1b[J");  // The rows above belong to the shell.
       std::fflush(stdout);
     } else {
       Erase();
@@ -245,8 +245,7 @@ struct LineEditor::Impl {
     el_set(edit, EL_REFRESH);
   }
 
-  /// Removes the prompt and the typed text from the terminal, and moves the cursor to their
-  /// beginning.
+  /// Erases the prompt and the typed text, and moves the cursor to their beginning.
   void Erase() {
     const LineInfo* line = el_line(edit);
     winsize window{};
@@ -365,7 +364,7 @@ void LineEditor::Beside(const std::function<void()>& write) {
     write();
     return;
   }
-  impl_->RedrawAfterSignals();  // After a continue, Erase would remove the shell's rows.
+  impl_->RedrawAfterSignals();  // After SIGCONT, Erase would remove the shell's rows.
   impl_->Erase();
   write();
   el_set(impl_->edit, EL_REFRESH);
