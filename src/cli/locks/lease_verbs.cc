@@ -1,13 +1,20 @@
 #include "cli/locks/lease_verbs.h"
 
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
 #include <ostream>
 #include <utility>
 
 #include "api/json/lease_id.h"
+#include "base/system/clock.h"
+#include "base/text/json.h"
 #include "base/text/mistake.h"
 #include "base/text/text.h"
-#include "cli/locks/elect.h"
-#include "cli/locks/lock.h"
+#include "cli/locks/end_signal.h"
+#include "cli/locks/supervised_command.h"
+#include "client/recipes/place.h"
 
 namespace cairn::cli {
 namespace {
@@ -117,6 +124,60 @@ void AddTtl(CLI::App* verb, std::uint32_t* seconds) {
       ->type_name("TIME");
 }
 
+struct LockCommand {
+  std::string name;
+  std::vector<std::string> command;
+  std::uint32_t seconds = 10;
+};
+
+/// Keeps the lease alive until the command exits. Returns its exit code, or 4 if the lock is lost.
+int Attend(const SupervisedCommand& command, client::KeptLease* lease, const Streams& streams) {
+  for (bool lost = false;;) {
+    const std::optional<int> code = command.TakeExitCode();
+    if (!lost) {
+      lost = command.overdue() || (!code && !lease->Keep());
+      command.SetDeadline(lost ? std::min(lease->LostAt(), system::MonotonicNow())
+                               : lease->LostAt());
+      if (lost) {
+        *streams.err << "cairn lock: the lock was lost; stopping the command\n" << std::flush;
+      }
+    }
+    if (!lost && code == SupervisedCommand::kCantRun) {
+      *streams.err << "cairn lock: exit code 127: there is no such command, or it can't be run\n";
+    }
+    if (code) {
+      return lost ? ExitCode(Code::kUnavailable) : *code;
+    }
+    command.Await();
+  }
+}
+
+int RunLock(const LockCommand& lock, client::Client* client, const Streams& streams, bool json) {
+  CatchEnd();
+  client::KeptLease lease(lock.seconds, client);
+  const Result<Revision> token =
+      client::AwaitTurn(lock.name, "waits", &lease, client, [] { return TakeEnd() == 0; });
+  Status status = token.ok() && (token.value() == 0 || TakeEnd() != 0)
+                      ? Status::Other("interrupted while waiting for the lock")
+                      : token.status();
+  if (status.ok()) {
+    ::setenv("CAIRN_LOCK_REVISION", std::to_string(token.value()).c_str(), 1);
+    const auto child = SupervisedCommand::Start(lock.command, lease.LostAt(), lease.Grace());
+    status = child.status();
+    if (child.ok()) {
+      if (!child.value().adopts_orphans()) {
+        *streams.err << "cairn lock: warning: this system can't track orphaned processes, so the "
+                        "command's children may outlive the lock. Run cairn without emulation.\n";
+      }
+      const int code = Attend(child.value(), &lease, streams);
+      lease.End();
+      return code;
+    }
+  }
+  lease.End();
+  return Refuse(streams, json, "lock", status);
+}
+
 void AddLock(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto words = std::make_shared<LockCommand>();
   CLI::App* lock = Add(app, context, "lock", "Run COMMAND while holding the lock NAME", nullptr,
@@ -129,6 +190,59 @@ void AddLock(CLI::App* app, const std::shared_ptr<Context>& context) {
   lock->footer(
       "COMMAND finds the fencing token in $CAIRN_LOCK_REVISION: each holder has a greater one "
       "than the holders before. The exit code is that of COMMAND; 4 if the lock was lost.");
+}
+
+struct Election {
+  std::string name;
+  std::string value;  // What observers see while this candidate leads, such as an address.
+  std::uint32_t seconds = 10;
+};
+
+/// `value` is nullopt if there is no leader.
+void PrintLeader(const Streams& streams, bool json, const std::optional<std::string>& value,
+                 Revision revision) {
+  if (json) {
+    *streams.out << text::Dump({{"leader", value ? text::BytesJson(*value) : text::Json(nullptr)},
+                                {"revision", revision}});
+  } else {
+    *streams.out << (value
+                         ? text::Quote(*value) + " leads since revision " + std::to_string(revision)
+                         : "nobody leads");
+  }
+  *streams.out << "\n" << std::flush;
+}
+
+/// Prints a line when elected, and leads until interrupted. Returns 4 if the leadership is lost.
+int RunCandidate(const Election& election, client::Client* client, const Streams& streams,
+                 bool json) {
+  CatchEnd();
+  client::KeptLease lease(election.seconds, client);
+  bool ended = false;
+  const auto goes_on = [&ended] { return !(ended = ended || TakeEnd() != 0); };
+  const Result<Revision> token =
+      client::AwaitTurn(election.name, election.value, &lease, client, goes_on);
+  Status status = token.status();
+  if (token.ok() && token.value() != 0) {
+    PrintLeader(streams, json, election.value, token.value());
+    while (status.ok() && goes_on()) {
+      ::usleep(client::KeptLease::kKeepEvery);
+      status = lease.Keep() ? Status::Ok() : Status::Unavailable("the leadership was lost");
+    }
+  }
+  lease.End();
+  return status.ok() ? Written(streams, Code::kOk) : Refuse(streams, json, "elect", status);
+}
+
+/// Prints the leader, now and after each change, until the process is terminated.
+int RunObserver(const std::string& name, client::Client* client, const Streams& streams,
+                bool json) {
+  const Status status = client::Observe(
+      name, client, [&streams] { return streams.out->good(); },
+      [&](const api::Entry* first) {
+        PrintLeader(streams, json, first != nullptr ? std::optional(first->value) : std::nullopt,
+                    first != nullptr ? first->created : 0);
+      });
+  return status.ok() ? Written(streams, Code::kOther) : Refuse(streams, json, "elect", status);
 }
 
 void AddElect(CLI::App* app, const std::shared_ptr<Context>& context) {
