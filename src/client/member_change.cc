@@ -74,9 +74,8 @@ class FollowedChange {
   [[nodiscard]] Micros Now() const { return client_.environment().now(); }
 
   Status Prepare() {
-    Status status = CheckMemberId(order_.node);
-    status = status.ok() ? AwaitRoll(client_, &roll_) : status;
-    CAIRN_RETURN_IF_ERROR(status);
+    CAIRN_RETURN_IF_ERROR(CheckMemberId(order_.node));
+    CAIRN_RETURN_IF_ERROR(AwaitRoll(client_, &roll_));
     call_ = {.kind = CallKindOf(order_.kind),
              .node = order_.node,
              .slot = roll_.decided,
