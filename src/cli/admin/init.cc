@@ -156,17 +156,14 @@ Status MakeInitFolder(const std::string& path, mode_t mode, std::vector<std::str
 
 /// Appends each new path to `created`. Writes the cluster file last, so it never lacks its keys.
 Status WriteInitFiles(const InitPlan& plan, std::vector<std::string>* made) {
-  Status status = MakeInitFolder(plan.folder, 0755, made);
-  if (status.ok() && !plan.key_files.empty()) {
-    status = MakeInitFolder(plan.folder + "/keys", 0700, made);
+  CAIRN_RETURN_IF_ERROR(MakeInitFolder(plan.folder, 0755, made));
+  if (!plan.key_files.empty()) {
+    CAIRN_RETURN_IF_ERROR(MakeInitFolder(plan.folder + "/keys", 0700, made));
   }
   for (const auto& [path, key] : plan.key_files) {
-    status = status.ok() ? keys::SaveKeyFile(path, key) : status;
-    if (status.ok()) {
-      made->push_back(path);
-    }
+    CAIRN_RETURN_IF_ERROR(keys::SaveKeyFile(path, key));
+    made->push_back(path);
   }
-  CAIRN_RETURN_IF_ERROR(status);
   const std::string& path = plan.cluster.path;
   const std::string text =
       std::string(config::kInitMark) + " You may edit it; every machine needs the same file.\n" +
@@ -177,16 +174,16 @@ Status WriteInitFiles(const InitPlan& plan, std::vector<std::string>* made) {
     return storage::SystemError("create", path, error.number);
   }
   made->push_back(path);
-  status = error.number == 0 ? storage::SyncDirectory(plan.folder)
-                             : storage::SystemError(error.action, path, error.number);
-  return status.ok() ? config::LoadCluster(path).status() : status;
+  CAIRN_RETURN_IF_ERROR(error.number == 0 ? storage::SyncDirectory(plan.folder)
+                                          : storage::SystemError(error.action, path, error.number));
+  return config::LoadCluster(path).status();
 }
 
 /// Writes all files, or none.
 Status WriteInitPlan(const InitPlan& plan) {
   std::vector<std::string> made;
-  Status status = CheckInitOverwritesNothing(plan);
-  status = status.ok() ? WriteInitFiles(plan, &made) : status;
+  CAIRN_RETURN_IF_ERROR(CheckInitOverwritesNothing(plan));
+  Status status = WriteInitFiles(plan, &made);
   for (; !status.ok() && !made.empty(); made.pop_back()) {
     std::error_code ignored;
     std::filesystem::remove(made.back(), ignored);

@@ -20,7 +20,7 @@ struct VerifyBackupWords {
   bool is_unsigned = false;
 };
 /// Verifies a series of backup files, prints the result and returns the exit code. Error messages
-/// start with `command_name`.
+/// name the command `command_name`.
 [[nodiscard]] int RunVerifyBackup(const Context& context, const char* command,
                                   const VerifyBackupWords& words);
 

@@ -122,25 +122,25 @@ Result<MadeBackup> PlanBackup(const Invocation& verb, const BackupOrder& order,
   made.start.parent = old->hash;
   made.nodes.id = system::RandomBits();
   made.first_use = head.ok() && head->first_use;
-  Status status = head.status();
-  if (status.ok() && !order.after.empty()) {
+  CAIRN_RETURN_IF_ERROR(head.status());
+  if (!order.after.empty()) {
     if (auto since = proofs.HeadSince(0, old->head.size);
         since.status().code() != Code::kCompacted) {
       head = std::move(since);
     }
-    status =
-        head.ok() ? CheckContinues(client, order.after, old.value(), head->proven) : head.status();
+    CAIRN_RETURN_IF_ERROR(head.status());
+    CAIRN_RETURN_IF_ERROR(CheckContinues(client, order.after, old.value(), head->proven));
   }
-  status = status.ok() ? EndBackupAt(client, std::move(head), &made) : status;
+  CAIRN_RETURN_IF_ERROR(EndBackupAt(client, std::move(head), &made));
   // Only a head fetched after a base was first seen is sure to cover that base's kPrune request.
-  for (Slot seen = 0, heads = 1; status.ok() && made.nodes.base.slot > seen; ++heads) {
+  for (Slot seen = 0, heads = 1; made.nodes.base.slot > seen; ++heads) {
     seen = made.nodes.highest_base;
-    status =
-        heads < kMostBackupHeads
-            ? EndBackupAt(client, proofs.HeadSince(seen + 1, 0), &made)
-            : Status::Unavailable("the nodes kept pruning blocks during the backup; try again");
+    if (heads >= kMostBackupHeads) {
+      return Status::Unavailable("the nodes kept pruning blocks during the backup; try again");
+    }
+    CAIRN_RETURN_IF_ERROR(EndBackupAt(client, proofs.HeadSince(seen + 1, 0), &made));
   }
-  return status.ok() ? Result<MadeBackup>(std::move(made)) : status;
+  return made;
 }
 
 /// Writes the blocks and the stored heads.

@@ -69,20 +69,19 @@ Status PieceFetch::TakeItem() {
 
 Status PieceFetch::AwaitPiece() {
   client::Link& link = client_->link(node());
-  Status status = Ask();
-  for (Micros heard = now_(); status.ok() && pieces_.front().items.empty();) {
+  CAIRN_RETURN_IF_ERROR(Ask());
+  for (Micros heard = now_(); pieces_.front().items.empty();) {
     std::optional<api::ClientReply> reply = link.Receive(now_() + kFetchSlice);
     const Micros now = now_();
     if (reply) {
       heard = now;
-      status = Take(*std::move(reply));
-      status = status.ok() ? Ask() : status;
+      CAIRN_RETURN_IF_ERROR(Take(*std::move(reply)));
+      CAIRN_RETURN_IF_ERROR(Ask());
     } else if (const Micros to_connect = link.ProgressAt() ? kSecond : kUnconnectedTime;
                now >= link.RetryAt(heard, link.Connected() ? client_->timeout() : to_connect)) {
-      status = Status::Unavailable("it does not answer");
+      return Status::Unavailable("it does not answer");
     }
   }
-  CAIRN_RETURN_IF_ERROR(status);
   items_ = std::move(pieces_.front().items);
   unread_ = items_;
   pieces_.pop_front();

@@ -1,7 +1,9 @@
 #include "cli/server/log.h"
 
 #include <fcntl.h>
+#include <spdlog/details/log_msg.h>
 #include <spdlog/details/log_msg_buffer.h>
+#include <spdlog/formatter.h>
 #include <spdlog/sinks/ansicolor_sink.h>
 #include <spdlog/spdlog.h>
 #include <sys/stat.h>
@@ -9,21 +11,81 @@
 
 #include <algorithm>
 #include <atomic>
+#include <bit>
 #include <cerrno>
 #include <chrono>
+#include <cstdint>
 #include <cstring>
 #include <filesystem>
 #include <list>
 #include <memory>
 #include <mutex>
+#include <string_view>
 #include <utility>
 
+#include "base/text/json.h"
+#include "base/text/text.h"
 #include "cli/render/colours.h"
-#include "cli/server/json_log.h"
 #include "cli/server/patient_writer.h"
 
 namespace cairn::cli {
 namespace {
+
+/// The node's current state, which is added to each JSON line.
+struct LogState {
+  std::atomic<std::uint64_t> round = 0;  ///< The ballot's round; 0 if there is no ballot.
+  std::atomic<NodeId> ballot_node = 0;
+  std::atomic<Slot> slot = 0;  ///< The newest decided slot.
+  std::atomic<NodeId> leader = 0;
+};
+
+/// Formats each message as one JSON object per line (see LogStyle::json), omitting unknown fields.
+/// A message's `source.line` must hold system::LogPeer::current() of the thread that logged it.
+class JsonFormatter final : public spdlog::formatter {
+ public:
+  /// `state` is not owned.
+  JsonFormatter(NodeId node, const LogState* state) : node_(node), state_(state) {}
+
+  void format(const spdlog::details::log_msg& message, spdlog::memory_buf_t& to) override;
+  [[nodiscard]] std::unique_ptr<spdlog::formatter> clone() const override {
+    return std::make_unique<JsonFormatter>(node_, state_);
+  }
+
+ private:
+  NodeId node_;
+  const LogState* state_;
+};
+
+/// Returns text such as "2024-05-01T12:00:00.000123Z".
+std::string TimeOf(const spdlog::details::log_msg& message) {
+  const auto micros =
+      std::chrono::duration_cast<std::chrono::microseconds>(message.time.time_since_epoch());
+  std::string time = text::TimeText(static_cast<Micros>(micros.count()));
+  time.replace(time.find(' '), 1, "T");
+  return time.replace(time.find(' '), std::string::npos, "Z");
+}
+
+void JsonFormatter::format(const spdlog::details::log_msg& message, spdlog::memory_buf_t& to) {
+  const std::string_view words(message.payload.data(), message.payload.size());
+  const auto level = spdlog::level::to_string_view(message.level);
+  text::Json json{{"time", TimeOf(message)},
+                  {"level", std::string_view(level.data(), level.size())},
+                  {"node", node_},
+                  {"message", words}};
+  if (state_->round != 0) {
+    json["ballot"] = std::to_string(state_->round) + "." + std::to_string(state_->ballot_node);
+    json["slot"] = state_->slot.load();
+  }
+  if (state_->leader != 0) {
+    json["leader"] = state_->leader.load();
+  }
+  const std::uint32_t peers = static_cast<std::uint32_t>(message.source.line) & ~(1U << node_);
+  if (std::has_single_bit(peers)) {
+    json["peer"] = std::countr_zero(peers);
+  }
+  const std::string line = text::Dump(json) + "\n";
+  to.append(line.data(), line.data() + line.size());
+}
 
 using system::Emphasis;
 
