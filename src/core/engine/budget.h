@@ -1,8 +1,8 @@
 #pragma once
 // A limit that the clients of a node share, such as a number of calls or of bytes.
 //
-// A client may use three quarters of what the other clients leave. So neither one client nor a few can
-// use up the budget. In a cluster without keys the clients have no identity, and only the total applies.
+// A client may use three quarters of what the other clients leave, so a few clients can't exhaust
+// the budget. In a cluster without keys, clients have no identity and only the total applies.
 
 #include <cstddef>
 #include <map>
@@ -37,7 +37,7 @@ class Budget {
     }
   }
 
-  /// Requires: a client of that name has taken the amount.
+  /// Requires: a client with this name has acquired the amount.
   void Release(const api::Caller* client, std::size_t amount = 1) {
     used_ -= amount;
     if (client == nullptr || amount == 0) {

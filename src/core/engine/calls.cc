@@ -13,8 +13,8 @@ bool ReadsTheStore(const api::CallBody& call) {
          std::holds_alternative<api::RangeCall>(call);
 }
 
-/// Whether a node answers the call from its own data, which get old once it is removed. So does the slot
-/// of a Welcome: a session that began there would count as forgotten at the members.
+/// Returns whether the call is answered from local data, which go stale on a removed node. That
+/// includes the slot in a Welcome: the members would treat a session that began there as forgotten.
 bool NeedsAMember(const api::CallBody& call) {
   return std::holds_alternative<api::Hello>(call) || std::holds_alternative<api::StaleRead>(call) ||
          std::holds_alternative<api::RangeCall>(call) ||
@@ -22,8 +22,8 @@ bool NeedsAMember(const api::CallBody& call) {
          std::holds_alternative<api::BackupCall>(call);
 }
 
-/// Whether the replica keeps the call until there is a leader, so that it could outlast the forming of a
-/// cluster.
+/// Returns whether the replica holds the call until there is a leader, which may be after the
+/// cluster has formed.
 bool AwaitsALeader(const api::CallBody& call) {
   const auto* const range = std::get_if<api::RangeCall>(&call);
   return std::holds_alternative<api::Write>(call) || std::holds_alternative<api::Read>(call) ||
@@ -32,8 +32,8 @@ bool AwaitsALeader(const api::CallBody& call) {
          std::holds_alternative<api::HeadCall>(call) || (range != nullptr && !range->stale);
 }
 
-/// Whether the caller will probably read what the next changes replace: previous values, the rest of a
-/// transaction's result, or further pages of a list.
+/// Returns whether the caller will probably read values that the next changes replace: previous
+/// values, the rest of a transaction's result, or further pages of a list.
 bool LeadsToRecentReads(const InboundCall& call) {
   if (const auto* const range = std::get_if<api::RangeCall>(&call.body)) {
     return range->with_previous || (!call.needs_authors && range->limit > 1);
@@ -71,7 +71,7 @@ replica::Token Calls::Begin(const InboundCall& call, RequestKind kind) {
   const auto* const manage = std::get_if<api::ManageCall>(&call.body);
   const bool awaits_apply = call.awaits_apply && (kind == RequestKind::kWrite ||
                                                   (manage != nullptr && manage->changes_members()));
-  if (awaits_apply) {  // A leader before 0.6 does not conclude this from a forwarded write.
+  if (awaits_apply) {  // A leader before release 0.6 does not infer this from a forwarded write.
     replica_->NoteWatched(replica::kWatchedAfterWrite);
   }
   return open_.emplace(NewToken(), OpenRequest{call.address, kind, now, awaits_apply}).first->first;
@@ -79,7 +79,7 @@ replica::Token Calls::Begin(const InboundCall& call, RequestKind kind) {
 
 void Calls::BeginGet(InboundCall& call) {
   std::string& key = std::get<api::Read>(call.body).key;
-  // The current value shows how much space the reply will need.
+  // The current value predicts the size of the reply.
   env_->clients->ReserveReply(&call.address, kSmallReply + env_->machine->store().SizeOf(key));
   replica_->Read(Begin(call, RequestKind::kRead), std::move(key), call.author());
 }
@@ -128,7 +128,7 @@ void Calls::EndTurn() {
       clients.Defer(std::move(call));
     }
   }
-  // Each kind of work has its own time limit, so that an index that takes minutes delays no other call.
+  // Each kind of work has its own time limit, so that a long index build delays no other call.
   const TimeIsUp history_limit = env_->clock->Limit(kQuestionsTime / 2);
   watches_.Work(now, history_limit);
   index_.Work(now, history_limit);
@@ -149,7 +149,7 @@ void Calls::EndTurn() {
 
 void Calls::WorkAhead() {
   const Micros began = env_->clock->Now();
-  // A watch that has fallen behind may do so again, and an index below the base must free its space.
+  // Also under load: a watch that lagged may lag again, and an outdated index wastes disk space.
   if (ahead_.IsDue(began) &&
       (replica_->IsIdle() || (watches_.size() > 0 && index_.IsNeeded()) || index_.IsSeeding())) {
     index_.WorkAhead(env_->clock->Limit(kAheadTime));

@@ -1,7 +1,8 @@
 #pragma once
-// Takes each call of a client to its reply. Writes, gets, leases and admin commands go to the replica. All
-// other calls are queued at their door, and are served at the end of the turn when there is space for a
-// reply: ranges by Reads, watches by Watches, and calls about the node and its files by the host.
+// Routes each client call and sends its reply. Writes, gets, leases and admin commands go to the
+// replica. Reads serves ranges, Watches serves watches, and the host serves calls about the node
+// and its files. All calls but writes and most linearizable gets are first deferred at their port,
+// and are served at the end of a turn when there is capacity for a reply.
 
 #include <functional>
 #include <map>
@@ -25,32 +26,32 @@ class Calls {
     bool awaits_apply;
   };
   struct Hooks {
-    /// Serves a call that the engine does not know, and returns the approximate size of the reply.
+    /// Serves a call that the engine does not handle. Returns the approximate size of the reply.
     std::function<std::size_t(InboundCall&)> serve;
-    /// Works on proofs, once in each turn.
+    /// Works on pending proofs. Called once per turn.
     std::function<void(const TimeIsUp&)> prove;
-    /// Sees each answer of the replica before its client does, and may change it.
+    /// Called with each answer of the replica before it is sent. May change the answer.
     std::function<void(const OpenRequest&, api::Answer*)> answered = [](const auto&, auto*) {};
   };
   /// The pointers are not owned. Tokens must not repeat those of an earlier process run.
   Calls(const Environment* env, replica::Replica* replica, replica::Token first_token, Hooks hooks)
       : env_(env), replica_(replica), hooks_(std::move(hooks)), next_token_(first_token) {}
 
-  /// Takes a call whose permission has been checked.
+  /// Starts or defers a call. Requires: the caller's permission has been checked.
   void Take(InboundCall&& call);
   /// Passes an answer of the replica to its client. Returns false if no call has its token.
   bool Answer(replica::LocalAnswer answer);
-  /// Serves the queued calls as far as the time allows, and sends all replies. Call it after each turn.
+  /// Serves deferred calls within the time budgets, and sends all replies. Call after each turn.
   void EndTurn();
-  /// Extends the version index for up to 1 ms, if that is due. Call it only after EndTurn.
+  /// Extends and sweeps the version index for up to 1 ms, if due. Call only after EndTurn.
   void WorkAhead();
 
-  /// Whether the next EndTurn has work even without a new event.
+  /// Returns whether the next EndTurn has work even without a new event.
   [[nodiscard]] bool HasWork() const {
     return watches_.HasWork() || index_.HasWork() || replica_->statements().HasWork() ||
            env_->clients->CanServeDeferred();
   }
-  /// Whether a request to the replica has no reply yet.
+  /// Returns whether any request to the replica still lacks its reply.
   [[nodiscard]] bool HasOpenRequests() const { return !open_.empty() || !held_.empty(); }
   [[nodiscard]] std::size_t open_requests() const { return open_.size(); }
   [[nodiscard]] std::size_t CountOpenWrites() const;
@@ -81,7 +82,7 @@ class Calls {
   Hooks hooks_;
   replica::Token next_token_;
   std::unordered_map<replica::Token, OpenRequest> open_;
-  std::vector<InboundCall> paused_;       // These reads wait for the end of a half-applied block.
+  std::vector<InboundCall> paused_;       // Waiting for the end of a half-applied block.
   std::multimap<Slot, HeldAnswer> held_;  // Bounded by the ports' limits on open calls.
   RangeReplies replies_{env_};
   IndexKeeper index_{env_, &replies_};

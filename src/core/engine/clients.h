@@ -1,5 +1,5 @@
 #pragma once
-// The engine's interface to its clients: the calls that arrive, and the methods that answer or defer them.
+// The engine's interface to its clients: inbound calls, and the methods that answer or defer them.
 // A node implements it with sockets (node/door/door.h), and the simulator in memory.
 
 #include <cstddef>
@@ -18,8 +18,7 @@ namespace cairn::engine {
 
 struct CollectedChanges;
 
-/// The return address of a reply, which the engine keeps until it answers the call. Only the
-/// implementation of Clients interprets its fields.
+/// Identifies where a reply goes. Only the implementation of Clients interprets the fields.
 struct ReturnAddress {
   std::size_t port = 0;  ///< The index of the port at which the call arrived (node/door/doors.h).
   std::uint64_t connection = 0;
@@ -27,35 +26,35 @@ struct ReturnAddress {
   bool delimited = false;   ///< The client's socket needs an empty frame before the reply.
   std::size_t bytes = 0;    ///< Size of the call, as counted for its connection.
   std::size_t awaited = 0;  ///< Size that is reserved for the reply.
-  /// The operation that the client has sent, if a failed condition means that its append is refused.
+  /// The operation as the client sent it, if a failed condition means that an append was denied.
   std::optional<Op> unconditional_op = {};
-  bool is_traced = false;  ///< The trace has recorded the call, and awaits its reply.
+  bool is_traced = false;  ///< The trace has recorded the call and expects its reply.
 };
 
 struct InboundCall {
   ReturnAddress address;
   api::CallBody body;
-  /// The authenticated client. It is null if the cluster has no keys, and then every call is allowed.
+  /// The authenticated client. Null if the cluster has no keys, and then every call is allowed.
   std::shared_ptr<const api::Caller> caller = nullptr;
-  std::string remote = {};  ///< The caller's IP address, for messages; only set with a caller.
-  /// A write or a change of the members is answered once this node has applied it, so that a stale read here sees it. A node that
-  /// can't apply it in time sends the same answer nevertheless.
+  std::string remote = {};  ///< The client's IP address, for messages. Only set with `caller`.
+  /// Delays the reply to a write or membership change until this node has applied it, so that a
+  /// stale read here sees it. After a timeout the same reply is sent anyway.
   bool awaits_apply = false;
-  /// The client names a block 1, but the node can't yet confirm that the client means this cluster.
+  /// The client identifies its cluster by block 1, which this node does not know yet.
   bool cluster_unconfirmed = false;
-  /// Whether replaced values in a range need their time and author. Only the version index has those.
+  /// Replaced values in a range must have their time and author, which needs the version index.
   bool needs_authors = true;
-  /// The reply crosses no network as it is, so lists and events may come in parts of kLargePartBytes.
+  /// The reply stays in this process, so lists and events may come in parts of kLargePartBytes.
   bool takes_large_parts = false;
-  /// The caller can't ask another node, so a linearizable read waits for its read point until it is withdrawn.
+  /// The caller can't fail over, so a linearizable read waits for its read point until canceled.
   bool awaits_catch_up = false;
-  /// For such a read that has waited: the slot that the node must apply first.
+  /// Set on such a read when it is deferred again: the slot that the node must apply first.
   std::optional<Slot> read_point = std::nullopt;
-  /// For a watch that has waited: the last revision of which its client has seen anything.
+  /// Set on a watch that has waited: the last revision of which the client has seen any change.
   std::optional<Revision> seen_by_client = std::nullopt;
-  /// For a watch that has shared a pass over the blocks (lagging_watches.h): what it has found.
+  /// Set on a watch that has taken part in a shared scan (lagging_watches.h): the changes found.
   std::shared_ptr<CollectedChanges> collected = nullptr;
-  /// Tells the client connections apart where `address` does not, so that they can take turns.
+  /// Distinguishes client connections where `address` does not, so that they are served fairly.
   const void* connection = nullptr;
 
   [[nodiscard]] Author author() const { return caller == nullptr ? Author{} : caller->author; }
@@ -69,7 +68,7 @@ class Clients {
 
   /// Queues the reply; the next Flush sends it.
   virtual void Reply(const ReturnAddress& to, const api::ReplyBody& body) = 0;
-  /// Like Reply, but takes a large reply without copying it.
+  /// Like Reply, but avoids copying a large reply.
   virtual void ReplyWithRange(const ReturnAddress& to, api::RangePart&& part) {
     Reply(to, std::move(part));
   }
@@ -84,20 +83,20 @@ class Clients {
 
   /// Keeps the call until there is capacity for its reply.
   virtual void Defer(InboundCall call) = 0;
-  /// Serves the deferred calls, one of each connection in turn, while clients read their replies,
-  /// memory suffices and time is left. `serve` replies, or makes sure that a reply follows; it
-  /// returns the size of the reply in bytes.
+  /// Serves deferred calls, round-robin over the connections, while clients read their replies,
+  /// memory suffices and time is left. `serve` must reply or arrange a later reply, and returns the
+  /// size of the reply in bytes.
   virtual void ServeDeferred(const std::function<std::size_t(InboundCall&)>& serve,
                              const std::function<bool()>& time_is_up) = 0;
   /// Returns whether ServeDeferred has work now.
   [[nodiscard]] virtual bool CanServeDeferred() const = 0;
 
-  /// Appends the open calls that must stop waiting, because their client has gone or asks for the
-  /// progress of a watch. The engine polls in each turn, so a call stays listed until it has its reply. A
-  /// watch is answered as if its `wait_ms` had passed. Other calls end within their own short timeouts.
+  /// Appends the open calls that must stop waiting, because their client has gone or has asked for
+  /// a watch's progress. A call stays listed until it is answered. The engine polls in each turn
+  /// while watches wait, and answers them as if `wait_ms` had passed. Other calls time out soon.
   virtual void ListInterrupted(std::vector<ReturnAddress>* /*calls*/) {}
-  /// Precedes ListInterrupted. No watch for which `is_waiting` holds has an unsent change up to `revision`.
-  /// A port that can tell its client so need not interrupt the watch.
+  /// Reports that no watch for which `is_waiting` holds has an unsent change up to `revision`. A
+  /// port that passes this on to its client need not interrupt the watch. Precedes ListInterrupted.
   virtual void ReportIdleWatches(Revision /*revision*/,
                                  const std::function<bool(const ReturnAddress&)>& /*is_waiting*/) {}
 };

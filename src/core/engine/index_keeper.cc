@@ -12,14 +12,14 @@ namespace {
 
 /// After this time, a call that waits for the index gets an error that reports the progress.
 constexpr Micros kIndexTimeout = 2 * kSecond;
-/// The base waits for the index this long after a call has needed it, or each move would restart the seeding.
+/// How long base moves wait for the index after a call needed it. Each move would restart seeding.
 constexpr Micros kIndexNeededFor = 600 * kSecond;
 constexpr Micros kIndexCurrentFor = 5 * kSecond;
 constexpr Micros kIndexPollInterval = kSecond / 20;
-/// An index that lags by so many revisions defers the merges of its files until it has caught up: each file
-/// spans all keys, so each merge rewrites the whole index.
+/// An index that lags by this many revisions defers its compactions until it has caught up: each
+/// file spans all keys, so each compaction rewrites the whole index.
 constexpr Revision kManyRevisions = 25'000;
-/// The sweep takes one step for so many new revisions, or the garbage could grow faster than it is removed.
+/// The sweep takes one step per this many new revisions, so that it keeps up with the garbage.
 constexpr Revision kRevisionsPerSweep = kv::kSweptRows / 4;
 
 }  // namespace
@@ -43,7 +43,7 @@ bool IndexKeeper::Open() {
     status = status.ok() ? OpenStored() : status;
   }
   if (!status.ok() && status.code() != Code::kUnavailable) {
-    // The next attempt is left to the next call.
+    // Do not retry until the next call.
     read_error_ = status;
     is_wanted_ = false;
     needed_until_ = current_until_ = 0;
@@ -55,7 +55,7 @@ bool IndexKeeper::Open() {
 }
 
 void IndexKeeper::DeleteIfOutdated() {
-  // Seeding would have to begin again after each move of the base, and so might never end.
+  // Seeding restarts after each move of the base, so it might never finish.
   const Slot base = env_->storage->Base().slot;
   const bool is_outdated = table_ == nullptr
                                ? reclaimed_for_ != base
@@ -89,7 +89,7 @@ Status IndexKeeper::OpenStored() {
   if (!fits) {
     return Status::Integrity("the index of versions does not match the chain");
   }
-  // The last process run may have ended before the files had shrunk. A new index has nothing to free.
+  // The last process run may have ended before the files shrank. A new index has nothing to free.
   reclaimed_for_ = index.slot() == 0 && index.floor() == 0 ? base : 0;
   table_ = table.value();
   index_ = std::move(index);
@@ -107,15 +107,15 @@ Result<api::RangePart> IndexKeeper::Read(const api::RangeCall& range, const kv::
   if (!lags) {
     return part;
   }
-  if (range.with_previous) {  // The next previous values will probably need the index, too.
+  if (range.with_previous) {  // The next previous values will probably need the index too.
     KeepCurrent();
   }
   needed_until_ = now + kIndexNeededFor;
-  // While other calls wait, only Work extends the index, so a turn's cost does not grow with their number.
+  // While other calls wait, only Poll extends the index, so that more calls don't lengthen a turn.
   if (waiting_.empty() && CatchUp(time_is_up)) {
     return history_.Read(range, limits, filter);
   }
-  // A watch may still succeed without an index that can't read its next block.
+  // A watch may succeed without the index, even if the index can't read its next block.
   return range.view == api::View::kChanges ? part.status() : LagError();
 }
 
@@ -194,7 +194,7 @@ Status IndexKeeper::Extend() {
 }
 
 bool IndexKeeper::SweepOnce() {
-  // If the base moves during each pass, the next pass would always begin before the files shrink.
+  // Let a due shrink go first, or a base that moves during each pass would postpone it forever.
   if (!IsSweeping() || index_.slot() < base_slot() || IsReclaimDue() || table_->MayWait()) {
     return false;
   }

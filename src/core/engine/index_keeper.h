@@ -1,10 +1,12 @@
 #pragma once
-// Opens, extends and sweeps the version index (core/kv/version_index.h), and holds the calls that wait for it.
+// Opens, extends and sweeps the version index (core/kv/version_index.h), and holds the calls that
+// wait for it.
 //
-// Recent changes need no index. So it is opened only when a call needs it, or when the node is idle after a
-// client has read the history. It then grows while the node is idle, and at full speed while a call waits.
-// When the base moves, an index above the base is swept. One below it is seeded from the checkpoint if calls
-// have needed it lately. Otherwise it is deleted, as is an index that is not open.
+// Recent changes need no index, so the index is opened only when a call needs it, or when the node
+// is idle after a client has read the history. It then grows while the node is idle, and at full
+// speed while a call waits. When the base moves, an index above the base is swept. An index below
+// the base is seeded from the checkpoint if calls have needed it recently. Otherwise it is deleted,
+// as is an index that is not open.
 
 #include <vector>
 
@@ -20,45 +22,46 @@ class IndexKeeper {
   IndexKeeper(const IndexKeeper&) = delete;
   IndexKeeper& operator=(const IndexKeeper&) = delete;
 
-  /// Reads a part of the history, and extends the index if the read needs that. Returns kUnavailable if the
-  /// time is up first. The other errors are those of kv::History::Read.
+  /// Reads a part of the history, and extends the index if the read needs it. Returns kUnavailable
+  /// if the time runs out first, and otherwise the errors of kv::History::Read.
   [[nodiscard]] Result<api::RangePart> Read(const api::RangeCall& range,
                                             const kv::PartLimits& limits,
                                             const TimeIsUp& time_is_up,
                                             const kv::KeyFilter& filter = nullptr);
-  /// Handles an error of Read: the call waits if the index lags, and is refused otherwise.
+  /// Handles an error of Read: the call waits if the index lags, and is refused otherwise. Returns
+  /// the approximate size of the reply.
   std::size_t WaitOrRefuse(InboundCall& call, const Status& error);
-  /// See kv::History::ChangesIn.
+  /// Returns the changes of a block, as kv::History::ChangesIn does.
   [[nodiscard]] Result<const kv::Changes*> ChangesIn(Slot slot) { return history_.ChangesIn(slot); }
-  /// Extends the index in every turn of the next seconds.
+  /// Makes Poll extend the index in every turn for the next few seconds.
   void KeepCurrent();
 
-  /// Follows the base, and extends the index if calls need it. Call it in each turn, before any Read.
+  /// Follows the base, and extends the index if calls need it. Call in each turn, before any Read.
   void Work(Micros now, const TimeIsUp& time_is_up);
   /// Extends and sweeps the index although no call needs it yet.
   void WorkAhead(const TimeIsUp& time_is_up);
 
-  /// Whether calls or the base wait for the index, and Work can make progress.
+  /// Returns whether calls or a base move wait for the index, and Poll can make progress.
   [[nodiscard]] bool HasWork() const {
     return (!waiting_.empty() || DelaysBase()) && !AwaitsWriter() && read_error_.ok();
   }
   [[nodiscard]] bool AwaitsWriter() const {
     return table_ != nullptr ? table_->MayWait() : env_->storage->IsIndexBusy();
   }
-  /// Whether a call has waited for the index lately.
+  /// Returns whether a call has needed the index in the last ten minutes.
   [[nodiscard]] bool IsNeeded() const { return needed_until_ != 0; }
   [[nodiscard]] bool HasReached(Revision revision) const {
     return table_ != nullptr && index_.revision() >= revision;
   }
-  /// Returns the highest slot to which the base can move without discarding an index that clients need.
+  /// Returns how far the base can move without invalidating an index that clients need.
   [[nodiscard]] Slot HighestBase() const;
-  /// Whether the index has rows below the base. The loop should then turn often.
+  /// Returns whether the index has rows below the base. The event loop should then run often.
   [[nodiscard]] bool IsSweeping() const;
-  /// Whether the index is below the base, and keeps old rows until WorkAhead or a call has seeded it.
+  /// Returns whether the index is below the base, and holds old rows until it is seeded.
   [[nodiscard]] bool IsSeeding() const {
     return IsSweeping() && index_.slot() < base_slot() && reclaimed_for_ != base_slot();
   }
-  /// Whether the index will still free disk space.
+  /// Returns whether the index has yet to free disk space.
   [[nodiscard]] bool IsReclaiming() const;
 
  private:
@@ -67,15 +70,15 @@ class IndexKeeper {
     Micros deadline = 0;
   };
 
-  /// Returns false while the storage is still opening the index, and after an error, which ends all waits.
+  /// Returns false while the storage is busy, or on an error, which fails all waiting calls.
   bool Open();
   void DeleteIfOutdated();
-  /// Returns kIntegrity if the stored index is damaged, or has another format, chain or a higher base.
+  /// Returns kIntegrity if the index is damaged, or has another format or chain, or a higher base.
   Status OpenStored();
   [[nodiscard]] Slot base_slot() const { return history_.base().slot; }
   [[nodiscard]] bool Lags(const Status& read) const;
   [[nodiscard]] bool DelaysBase() const;
-  /// Returns false if the index has not reached the state yet.
+  /// Extends the index. Returns whether it has reached the applied slot.
   bool CatchUp(const TimeIsUp& time_is_up);
   /// Adds the next block, or some rows of the base.
   Status Extend();
@@ -83,25 +86,25 @@ class IndexKeeper {
   bool SweepOnce();
   void Prune(const TimeIsUp& time_is_up);
   [[nodiscard]] bool IsReclaimDue() const;
-  /// Ends the waits that have timed out, and those of watches that can do without the index by now.
+  /// Ends the waits that have timed out, and those of watches that no longer need the index.
   void PollWaiting(Micros now);
-  /// Returns the reason why the index lags.
+  /// Returns an error that explains why the index lags.
   [[nodiscard]] Status LagError() const;
 
   const Environment* env_;
   RangeReplies* replies_;
   kv::Table* table_ = nullptr;  // Null until the index is open.
-  kv::MemoryTable blank_;       // Until then, the index uses this table, which stays empty.
+  kv::MemoryTable blank_;       // Backs `index_` until then, and stays empty.
   kv::VersionIndex index_{&blank_};
   kv::History history_;
-  bool is_wanted_ = false;  // A client has read the history.
-  Slot opened_at_ = 0;      // The base when the index was opened.
+  bool is_wanted_ = false;
+  Slot opened_at_ = 0;
   std::vector<Waiting> waiting_;
-  Status read_error_;         // The error with which the next block failed to load in this turn.
+  Status read_error_;         // Why the next block failed to load in this turn.
   Slot reclaimed_for_;        // The base for which the index last freed its space.
-  Revision swept_up_to_ = 0;  // The sweep has kept pace with the index up to this revision.
-  Micros current_until_ = 0;  // See KeepCurrent.
-  Micros needed_until_ = 0;   // 0: no call has waited for the index lately.
+  Revision swept_up_to_ = 0;  // The sweep has kept pace up to this revision.
+  Micros current_until_ = 0;
+  Micros needed_until_ = 0;  // 0 if no call has needed the index recently.
   Micros next_poll_ = 0;
   bool defers_merges_ = false;
 };

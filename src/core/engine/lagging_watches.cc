@@ -14,13 +14,13 @@ namespace {
 constexpr Micros kLongestStay = kSecond / 4;
 /// While all collected changes take this much memory, watches read alone.
 constexpr std::size_t kMaxCollectedBytes = std::size_t{32} << 20;
-/// A step that has copied this much leaves the other watches to the next one.
+/// A step that has copied this much leaves the remaining watches to a later step.
 constexpr std::size_t kMaxBytesOfAStep = std::size_t{2} << 20;
 
-/// The union of ranges that are added in the order of their first keys. It holds views of the keys.
+/// A union of ranges, which must be added in the order of their first keys. Holds views of keys.
 class RangeUnion {
  public:
-  using Range = std::pair<std::string_view, std::string_view>;  ///< An empty end is no end.
+  using Range = std::pair<std::string_view, std::string_view>;  ///< An empty end means unbounded.
 
   void Add(std::string_view from, std::string_view to) {
     if (ranges_.empty() || !(ranges_.back().second.empty() || from <= ranges_.back().second)) {
@@ -49,7 +49,7 @@ class SharedChanges {
     std::ranges::sort(by_key_, {}, [this](std::size_t i) { return KeyAt(i); });
   }
 
-  /// Appends the changes in the range that follow those of `to`, and returns their size in memory.
+  /// Appends the range's changes after the revision of `to`, and returns their size in memory.
   std::size_t CopyTo(const api::RangeCall& range, api::RangePart* to) const {
     const auto key_at = [this](std::size_t i) { return KeyAt(i); };
     std::vector<std::size_t> found;
@@ -87,8 +87,8 @@ class SharedChanges {
   std::vector<std::size_t> by_key_;
 };
 
-/// Ends the part with the last whole revision that fits the limits. A reply that ended inside a revision
-/// would tell the client that this revision is too large for one reply, although it may lie outside its range.
+/// Ends the part at the last whole revision within the limits. Ending inside a revision would
+/// signal that the revision is too large for one reply, although it may be outside the range.
 void CutChanges(const kv::PartLimits& limits, api::RangePart* part) {
   std::vector<api::Entry>& entries = part->entries;
   std::size_t fitting = 0;
@@ -177,7 +177,7 @@ void LaggingWatches::Step(const TimeIsUp& time_is_up) {
                         .place = start.second,
                         .goes_on = true,
                         .with_previous = RangeOf(first.call).with_previous};
-  // An entry does not tell its place, so a watch can join only at the start of the step or of a revision.
+  // Entries carry no offset, so a watch can join only at the start of the step or of a revision.
   const auto may_join = [&](Lagging& watch) {
     return RangeOf(watch.call).with_previous == shared.with_previous &&
            (watch.position == start || (watch.position > start && watch.position.second == 0));

@@ -1,14 +1,14 @@
 #pragma once
-// Lets the watches that are far behind share their passes over the blocks, as after a reconnect. Otherwise
-// each of them would decode all blocks for itself.
+// Lets watches that are far behind, as after a reconnect, share one scan over the blocks. Otherwise
+// each watch would decode all blocks for itself.
 //
-// A step reads the next changes of all their ranges at once, and copies each change to the watches that it
-// concerns. A watch stays until it has reached the present, has a full part, or has waited for a quarter of
-// a second. It is then queued again with what it has collected. If a step fails, its first watch leaves and
-// reads alone, so all errors and all waits for the index are those of an ordinary read.
+// A step reads the next changes of all ranges at once, and copies each change to the matching
+// watches. A watch leaves when it is up to date, has a full part, or has waited for 250 ms. It is
+// then deferred again with the changes that it has collected. If a step fails, the watch that
+// started it leaves and reads alone, so errors and index waits are those of an ordinary read.
 //
-// Every other step serves the rearmost watches, which thereby join those ahead of them. The steps in between
-// go round all positions, so no watch waits for one that is much further behind.
+// Every other step serves the rearmost watches, which thereby join those ahead. The steps in
+// between visit all positions round-robin, so no watch waits for another that is far behind it.
 
 #include <cstddef>
 #include <cstdint>
@@ -22,7 +22,7 @@
 
 namespace cairn::engine {
 
-/// The changes of one watch, from its start up to the revision and place of `part`.
+/// The changes of one watch, from its start up to the position in `part`.
 struct CollectedChanges {
   explicit CollectedChanges(std::shared_ptr<std::size_t> sum) : total(std::move(sum)) {}
   ~CollectedChanges() { *total -= bytes; }
@@ -30,7 +30,7 @@ struct CollectedChanges {
   CollectedChanges& operator=(const CollectedChanges&) = delete;
 
   api::RangePart part;
-  std::size_t bytes = 0;                     ///< The memory that the entries take.
+  std::size_t bytes = 0;                     ///< Memory used by the entries.
   const std::shared_ptr<std::size_t> total;  ///< The sum of `bytes` over the node's calls.
 };
 
@@ -40,18 +40,18 @@ class LaggingWatches {
   LaggingWatches(const Environment* env, RangeReplies* replies, IndexKeeper* index)
       : env_(env), replies_(replies), index_(index) {}
 
-  /// Takes the call if it is far behind and has not just been here. Otherwise it returns false.
+  /// Takes the call and returns true if it is far behind, may wait, and has not just left the scan.
   [[nodiscard]] bool Take(InboundCall& call);
-  /// Returns the reply to a call that has just been here, or nothing if the call must read for itself.
+  /// Returns the reply for a call that has just left the scan, or nothing if it must read alone.
   [[nodiscard]] std::optional<api::RangePart> TakeReply(InboundCall& call) const;
-  /// Makes steps until the time is up, and queues the watches that leave. Call it after IndexKeeper::Work.
+  /// Scans until the time is up, and defers the watches that leave. Call after IndexManager::Poll.
   void Work(Micros now, const TimeIsUp& time_is_up);
 
   [[nodiscard]] bool HasWork() const { return !watches_.empty() && !env_->machine->paused(); }
   [[nodiscard]] std::size_t size() const { return watches_.size(); }
 
  private:
-  /// A revision, and a number of changes of the next one (api::RangePart::place).
+  /// A revision, and an offset into the changes of the next revision (api::RangePart::place).
   using Position = std::pair<Revision, std::uint32_t>;
   struct Lagging {
     InboundCall call;
@@ -68,7 +68,7 @@ class LaggingWatches {
   std::multimap<std::string, Lagging> watches_;  // By the first key of the range.
   std::shared_ptr<std::size_t> collected_bytes_ = std::make_shared<std::size_t>(0);
   bool serves_rearmost_ = false;
-  Position round_;  // The steps that go round have come so far.
+  Position round_;  // Where the last round-robin step ended.
 };
 
 }  // namespace cairn::engine

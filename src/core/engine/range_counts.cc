@@ -14,7 +14,7 @@ bool HasCacheableCount(const api::RangeCall& call) {
          call.filter == api::RevisionFilter{} && call.count_only == (call.limit == 0);
 }
 
-/// Returns where the range continues after a part that was read without `counts_rest`; empty at its end.
+/// Returns where the range continues after a part read without `counts_rest`, or "" at its end.
 std::string StartOfNextPart(const api::RangeCall& call, const api::RangePart& part) {
   if (!part.next.empty() || part.entries.size() < call.limit) {
     return part.next;
@@ -55,7 +55,7 @@ const RangeCounts::Span* RangeCounts::FindNearest(const api::RangeCall& call,
 
 Result<api::RangePart> RangeCounts::ReadAfter(Span known, const api::RangeCall& call,
                                               const ReadPart& read) {
-  // A call that only counts reads one key, so that it makes progress while a long gap is being counted.
+  // A count-only call reads one key, so that it makes progress while a long gap is being counted.
   const api::RangeCall page{.from = call.from,
                             .to = call.to,
                             .limit = call.count_only ? 1 : call.limit,

@@ -35,7 +35,7 @@ std::size_t RangeReplies::Refuse(const InboundCall& call, const Status& error) {
                                         std::get<api::RangeCall>(call.body));
   } else if ((error.code() == Code::kIntegrity || error.code() == Code::kOther) &&
              env_->machine->incarnations().size() > 1) {
-    answer.code = Code::kUnavailable;  // Another node can read what this disk does not return.
+    answer.code = Code::kUnavailable;  // Another node may be able to read what this disk can't.
   }
   env_->clients->Reply(call.address, std::move(answer));
   return kSmallReply;

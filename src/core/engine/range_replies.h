@@ -1,5 +1,5 @@
 #pragma once
-// Sends the replies to range calls, and bounds the number of calls that wait for a change or for the index.
+// Sends the replies to range calls, and limits how many calls wait for a change or for the index.
 
 #include "core/engine/budget.h"
 #include "core/engine/environment.h"
@@ -9,7 +9,7 @@ namespace cairn::engine {
 /// The size of a reply without entries, and of an entry without its key and value, rounded up.
 inline constexpr std::size_t kSmallReply = 256;
 
-/// Requires: the call is an api::RangeCall, here and in all functions below.
+/// Requires, like all functions in this file, that the body of the call is an api::RangeCall.
 [[nodiscard]] inline api::RangeCall& RangeOf(InboundCall& call) {
   return std::get<api::RangeCall>(call.body);
 }
@@ -25,13 +25,13 @@ class RangeReplies {
   /// Sends the error, and returns its approximate size.
   std::size_t Refuse(const InboundCall& call, const Status& error);
 
-  /// Whether BeginWait would take the call.
+  /// Returns whether BeginWait would succeed.
   [[nodiscard]] bool CanWait(const InboundCall& call) const {
     return waiting_.Allows(call.caller.get());
   }
   /// Counts the call as waiting. If too many calls wait, it refuses the call and returns false.
   [[nodiscard]] bool BeginWait(const InboundCall& call);
-  /// Ends the wait. The call gets the error, or else it is queued to be served again.
+  /// Ends the wait. Sends `error`, or if that is OK, defers the call to be served again.
   void EndWait(InboundCall call, const Status& error = Status::Ok());
 
  private:

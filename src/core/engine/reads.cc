@@ -13,7 +13,7 @@ namespace {
 
 /// If the node has not applied a read point after this time, the client asks another node.
 constexpr Micros kReadPointTimeout = 2 * kSecond;
-/// A client repeats a declined proof within the first time, and fetches its next part within the second.
+/// How soon a client is expected to retry a declined proof, and to fetch the next part of a proof.
 constexpr Micros kProofRetryTime = 5 * kSecond;
 constexpr Micros kProofPartTime = 60 * kSecond;
 constexpr std::size_t kMaxDeclined = 64;
@@ -22,20 +22,21 @@ bool IsOneKey(const api::RangeCall& range) { return range.to == api::KeyAfter(ra
 
 bool IsPage(const api::RangeCall& range) { return range.goes_on || range.counts_rest; }
 
-/// The piece of a range that a caller may see first. Only the range of a lease reaches beyond its prefixes.
+/// The first subrange that the caller's prefixes allow it to read. Only the range of a lease may
+/// reach beyond those prefixes.
 class VisibleRange {
  public:
   /// Requires: the call is a RangeCall, and outlives this object.
   explicit VisibleRange(const InboundCall& call);
 
   [[nodiscard]] const api::RangeCall& range() const { return piece_ ? *piece_ : whole_; }
-  /// Makes the part that ends this piece point to the next one.
+  /// If the part ends this subrange, makes it point to the next subrange.
   [[nodiscard]] api::RangePart Continued(api::RangePart part) const;
 
  private:
   const api::RangeCall& whole_;
   std::optional<api::RangeCall> piece_;
-  std::string rest_;  // where the next piece begins; empty: there is none
+  std::string rest_;  // The start of the next subrange, or empty if there is none.
 };
 
 VisibleRange::VisibleRange(const InboundCall& call) : whole_(std::get<api::RangeCall>(call.body)) {
@@ -44,7 +45,7 @@ VisibleRange::VisibleRange(const InboundCall& call) : whole_(std::get<api::Range
     return;
   }
   piece_ = whole_;
-  piece_->from = piece_->to = "-";  // An empty range, unless a prefix meets the whole one.
+  piece_->from = piece_->to = "-";  // An empty range, unless a prefix overlaps the full range.
   std::string from = whole_.from;
   bool found = false;
   for (const std::string& prefix : call.caller->ReadablePrefixes()) {
@@ -211,7 +212,7 @@ api::RangePart Reads::ReadTable(const kv::TableView& table, const api::RangeCall
 std::optional<api::RangePart> Reads::RewindKey(const api::RangeCall& range,
                                                const kv::PartLimits& limits) {
   const kv::Store& store = env_->machine->store();
-  // A key that has not been put since needs no undo log.
+  // A key that has not been written since the revision needs no undo log.
   const std::optional<kv::RecordHead> head = store.GetHead(range.from);
   auto changed = head && head->revision <= range.revision
                      ? kv::UndoLog::Changed()
@@ -305,7 +306,7 @@ void Reads::Work(Micros now) {
       return true;
     }
     if (now >= waiting.deadline && waiting.call.awaits_catch_up) {
-      // The port drops the call if its client has gone. A new read point would be further ahead.
+      // The port drops the call if its client has gone. Keep the read point: a new one is no lower.
       waiting.call.read_point = waiting.read_point;
       env_->clients->Defer(std::move(waiting.call));
     } else if (now >= waiting.deadline) {

@@ -1,7 +1,6 @@
 #pragma once
-// How much processor time a turn of a node's loop may take, in total and for each kind of work, so
-// that a turn ends within 20 ms whatever clients ask. The simulator's nodes use the same numbers
-// (tests/sim/labour.h).
+// The CPU time that a turn may spend, in total and on each kind of work, so that a turn ends within
+// 20 ms whatever clients request. The simulator uses the same numbers (tests/sim/labour.h).
 
 #include <cstddef>
 
@@ -9,20 +8,20 @@
 
 namespace cairn::engine {
 
-/// Microseconds that a turn may spend on taking messages from peers, and then from clients.
+/// For receiving messages from peers, and then from clients.
 inline constexpr Micros kPeersTime = 3'000;
 inline constexpr Micros kClientsTime = 2'000;
-/// Microseconds for the questions that are answered from durable data.
+/// For calls that are served from stored data. Calls::EndTurn gives each of its stages half.
 inline constexpr Micros kQuestionsTime = 3'000;
-/// Microseconds that a turn spends on what may be of use later.
+/// For building the version index before a call needs it.
 inline constexpr Micros kAheadTime = 1'000;
-/// Microseconds after which a turn begins no further step.
+/// After this time, the event loop polls for events instead of running another turn at once.
 inline constexpr Micros kTurnTime = 2'000;
-/// Chunks of catch-up that may wait, each of which reads up to kMaxCatchUpBytes in a turn of its
-/// own. A node that asks for more than this at once has to ask again.
+/// How many block requests from peers may be queued; further ones are dropped and must be repeated.
+/// Each turn serves one request, and reads up to kMaxCatchUpBytes for it.
 inline constexpr std::size_t kMostServes = 16;
 
-/// Lets a kind of work take a sixteenth of the time, however often the loop turns. Times are monotonic.
+/// Limits a kind of work to 1/16 of the time, however often the loop runs. Times are monotonic.
 class SmallShare {
  public:
   [[nodiscard]] bool IsDue(Micros now) const { return now >= next_; }

@@ -61,7 +61,7 @@ bool Snapshots::FitsState() {
            std::erase_if(kept_, [&](const Snapshot& one) { return one.generation == *spare; }) > 0;
   }
   if (kept_.size() == kMaxSnapshots) {
-    // The least recently used state goes, because a caller may read a finished range again.
+    // Evict the least recently used snapshot, because a caller may read a finished range again.
     const auto spare = std::ranges::min_element(
         kept_, {}, [](const Snapshot& one) { return std::pair(!one.is_spare, one.last_read); });
     if (!spare->is_spare) {
@@ -73,7 +73,7 @@ bool Snapshots::FitsState() {
 }
 
 bool Snapshots::FitsUndoLog() {
-  // With the next state, the cache holds at most twice the records of a full undo log.
+  // Including the new snapshot, the cache holds at most twice the records of a full undo log.
   const auto fits = [this] {
     return std::transform_reduce(kept_.begin(), kept_.end(), std::size_t{0}, std::plus(),
                                  std::mem_fn(&Snapshot::rewound_bytes)) <= env_->sizes.undo_bytes;

@@ -15,7 +15,7 @@ auto CallIdOfWatch(const ReturnAddress& address) {
 
 }  // namespace
 
-/// An interval tree, built on libstdc++'s red-black tree. It maps (start of the range, id) to the end.
+/// An interval tree on top of libstdc++'s red-black tree. Maps (range start, id) to the range end.
 class WaitingWatches::RangeTree {
  public:
   void Insert(const api::RangeCall& range, Id id) { tree_.insert({Key(range.from, id), range.to}); }
@@ -28,7 +28,7 @@ class WaitingWatches::RangeTree {
   }
 
  private:
-  /// Stores in each tree node the greatest range end of its subtree. An empty end means "unbounded".
+  /// Stores in each tree node the greatest range end of its subtree. An empty end is unbounded.
   /// The tree calls this policy for each node whose subtree has changed, children first.
   template <typename ConstNode, typename TreeNode, typename Compare, typename Allocator>
   struct GreatestRangeEnd {

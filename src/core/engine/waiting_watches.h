@@ -1,7 +1,7 @@
 #pragma once
 // The watches that wait at a node for a change, indexed by key range, by deadline and by call.
 //
-// Adding or removing a watch takes O(log n) comparisons of keys, and so does a search that finds nothing.
+// Adding or removing a watch takes O(log n) key comparisons, as does a search that finds nothing.
 // The keys of a watch are stored once, however the ranges overlap.
 
 #include <cstddef>
@@ -29,17 +29,17 @@ class WaitingWatches {
   /// Requires: the body of the call is an api::RangeCall.
   void Add(InboundCall call, Micros deadline);
 
-  /// Removes and returns the watches whose ranges overlap the keys from `first` to `last`, inclusive.
+  /// Removes and returns the watches whose ranges overlap [first, last].
   [[nodiscard]] Calls TakeOverlapping(std::string_view first, std::string_view last);
   /// Removes and returns the watches whose deadline is `now` or earlier, the earliest first.
   [[nodiscard]] Calls TakeDue(Micros now);
-  /// Removes and returns the watch with this address, if there is one. If a client uses one call id for
+  /// Removes and returns the watch with this address, if any. If a client uses one call id for
   /// several open watches, this function may miss them; the other functions still find them.
   [[nodiscard]] Calls TakeCall(const ReturnAddress& address);
   /// Removes and returns all watches.
   [[nodiscard]] Calls TakeAll();
 
-  /// Whether TakeCall would find a watch.
+  /// Returns whether TakeCall would find a watch.
   [[nodiscard]] bool Has(const ReturnAddress& address) const;
   [[nodiscard]] std::size_t size() const { return by_deadline_.size(); }
   [[nodiscard]] bool empty() const { return by_deadline_.empty(); }

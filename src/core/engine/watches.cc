@@ -8,7 +8,7 @@
 namespace cairn::engine {
 namespace {
 
-/// New blocks are decoded for this long after a watch's call, because its client will call again.
+/// New blocks are decoded for this long after a watch call, because the client will call again.
 constexpr Micros kFollowFor = 5 * kSecond;
 
 }  // namespace
@@ -16,8 +16,8 @@ constexpr Micros kFollowFor = 5 * kSecond;
 std::size_t Watches::Serve(InboundCall& call, bool gets_changes, const TimeIsUp& time_is_up) {
   api::RangeCall& range = RangeOf(call);
   const Revision seen = call.seen_by_client.value_or(range.revision + (range.place > 0 ? 1 : 0));
-  // A waiting watch may have moved into revisions that a restore then puts in doubt. It can continue
-  // if its client has seen none of them.
+  // A waiting watch may have advanced into revisions that a restore has since discarded or made
+  // uncertain. It can continue if its client has seen none of them.
   if (const kv::Skip* const skip = env_->machine->skips().Doubting(range.revision);
       skip != nullptr && seen <= skip->sure) {
     range.revision = skip->sure;
@@ -97,8 +97,8 @@ bool Watches::FollowBlock() {
   for (const kv::Change& change : changes.all()) {
     Wake(waiting_.TakeOverlapping(change.key, change.key));
   }
-  // Only the first and last key of each chunk of a long delete are known here. A watch that lies between
-  // them is woken, and waits again if none of its keys was deleted.
+  // Only the first and last key of each chunk of a long delete are known here. A watch between them
+  // is woken, and waits again if none of its keys was deleted.
   for (const kv::PieceSpan& span : changes.pieces()) {
     Wake(waiting_.TakeOverlapping(span.first, span.last));
   }

@@ -1,7 +1,7 @@
 #pragma once
-// Serves watches. A watch is a range call for the changes after a revision. If there are none yet, the call
-// waits here until a block changes its range or its time is over. The client then calls again from the
-// revision that it has reached, at any node, so a node keeps nothing for a watch but its open call.
+// Serves watches. A watch is a range call for the changes after a revision. If there are none yet,
+// the call waits here until a block changes its range or it times out. The client then calls again,
+// at any node, from the revision it has reached, so the open call is a watch's only state.
 
 #include "core/engine/index_keeper.h"
 #include "core/engine/lagging_watches.h"
@@ -15,12 +15,12 @@ class Watches {
   Watches(const Environment* env, RangeReplies* replies, IndexKeeper* index)
       : env_(env), replies_(replies), index_(index), lagging_(env, replies, index) {}
 
-  /// Replies to the call or lets it wait, and returns the approximate size of the reply. `gets_changes` says
-  /// whether this node will learn of new blocks.
+  /// Answers the call or lets it wait, and returns the approximate size of the reply.
+  /// `receives_blocks` is whether this node will learn of new blocks.
   std::size_t Serve(InboundCall& call, bool gets_changes, const TimeIsUp& time_is_up);
-  /// Wakes the watches whose ranges have changed, or whose time is over. Call it in each turn, before Serve.
+  /// Wakes the watches that have changes or have timed out. Call in each turn, before Serve.
   void Work(Micros now, const TimeIsUp& time_is_up);
-  /// Reads for the watches that are far behind. Call it in each turn, after IndexKeeper::Work.
+  /// Reads for the watches that are far behind. Call in each turn, after IndexManager::Poll.
   void CatchUp(Micros now, const TimeIsUp& time_is_up) { lagging_.Work(now, time_is_up); }
 
   [[nodiscard]] bool HasWork() const {
@@ -33,9 +33,9 @@ class Watches {
   }
 
  private:
-  /// Wakes the watches of the next block. Returns false if the block can't be read.
+  /// Wakes the watches that the next block affects. Returns false if the block can't be read.
   bool FollowBlock();
-  /// Queues the calls to be served again, from `revision_` on.
+  /// Defers the calls to be served again, from `followed_revision_` on.
   void Wake(WaitingWatches::Calls calls);
   /// Like Wake, but the calls will not wait again, so their clients learn the current revision.
   void ReportProgress(WaitingWatches::Calls calls);

@@ -13,7 +13,7 @@ namespace {
 /// Finding and opening a block takes about as long as reading this many bytes.
 constexpr std::size_t kBlockOverheadBytes = 2048;
 
-/// Returns the slot of the block that made the revision. That slot is `low` or above, and usually near it.
+/// Returns the slot of the block that created the revision. It is at least `low`, and usually near.
 Slot FindSlotOfRevision(const kv::StateMachine& machine, Revision revision, Slot low) {
   const auto begins_before = [&](Slot slot) {
     return slot <= machine.applied() && Reader(machine.EffectsOf(slot)).Varint() < revision;
@@ -77,7 +77,7 @@ Status ChangeScan::Step(const kv::StateMachine& machine, const kv::Base& base,
 }
 
 Status ChangeScan::OpenBlock(const kv::StateMachine& machine, Slot base, const ReadBlock& read) {
-  // No request made revision 1, or a revision that the store skipped over or to.
+  // No request created revision 1, or a revision that the store skipped over or to.
   Revision& revision = position_.revision;
   revision = std::max<Revision>(revision, 2);
   for (const kv::Skip& skip : machine.skips().all()) {

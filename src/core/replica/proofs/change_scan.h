@@ -1,7 +1,7 @@
 #pragma once
-// Reads the puts and deletes of a key range from blocks and their effects, in short steps. It needs no index,
-// and skips the blocks that changed no key. The blocks that it reads depend only on the chain and the
-// question, not on the node's base, so all nodes end a part at the same position.
+// Reads the puts and deletes of a key range from blocks and their effects, in short steps. It needs
+// no index, and skips blocks that changed no key. Which blocks it reads depends only on the chain
+// and the question, not on the node's base, so all nodes end a part at the same position.
 
 #include <cstddef>
 #include <functional>
@@ -20,14 +20,14 @@ namespace cairn::replica {
 class ChangeScan {
  public:
   using ReadBlock = std::function<Result<BlockPtr>(Slot slot)>;
-  /// Gets a change and the time of its block. Returns false to end the scan before that change.
+  /// Receives a change and the time of its block. Returns false to end the scan before that change.
   using Visit = std::function<bool(const kv::Change& change, Micros time)>;
 
   /// The scan ends early, between two blocks, once it has read `max_bytes`.
   ChangeScan(chain::Question question, std::size_t max_bytes);
 
-  /// Reads one block, one change or one chunk of a long delete. Returns kCompacted if the rest of the span is
-  /// pruned. Requires: the machine has reached the question's last revision.
+  /// Reads one block, one change or one chunk of a long delete. Returns kCompacted if the rest of
+  /// the span is pruned. Requires: the machine has reached the question's last revision.
   [[nodiscard]] Status Step(const kv::StateMachine& machine, const kv::Base& base,
                             const ReadBlock& read, const Visit& visit);
   [[nodiscard]] bool is_done() const { return is_done_; }
@@ -48,12 +48,12 @@ class ChangeScan {
 
   chain::Question question_;
   std::size_t bytes_left_;
-  chain::SpanPosition position_;  // of the next change
+  chain::SpanPosition position_;  // The position of the next change.
   bool is_done_ = false;
-  BlockPtr block_;                              // the last one that was read
-  std::unique_ptr<const kv::Changes> changes_;  // of block_; null between two blocks
-  std::size_t change_ = 0;                      // the next index in changes_->all()
-  std::size_t chunk_ = 0;                       // the next index in changes_->pieces()
+  BlockPtr block_;                              // The last block that was read.
+  std::unique_ptr<const kv::Changes> changes_;  // Of `block_`; null between two blocks.
+  std::size_t change_ = 0;                      // An index into the inline changes of `changes_`.
+  std::size_t chunk_ = 0;                       // An index into the chunks of `changes_`.
 };
 
 }  // namespace cairn::replica

@@ -8,11 +8,10 @@
 namespace cairn::replica {
 namespace {
 
-/// A node gathers no more heads than one in this time, however many clients want one.
+/// A node collects at most one head per interval, however many clients request one.
 constexpr Micros kHeadInterval = 100'000;
-/// The longest pause between two questions for the same head.
 constexpr Micros kLongestHeadPause = 2 * kSecond;
-/// Known keys are too few for this time before proofs count as lost: kept heads may be on their way.
+/// Proofs count as lost only after this long with too few keys, as kept heads may be in flight.
 constexpr Micros kLostAfter = 2 * kSecond;
 
 }  // namespace
@@ -105,7 +104,7 @@ void Heads::OnApplied(const Block& block) {
     return;
   }
   succession_.Add(block, signers);
-  collection_.reset();  // the keys that it waits for may be gone
+  collection_.reset();  // The keys that it waits for may be gone.
   recover_ = renew_ = false;
   watch_at_ = 0;
 }
@@ -129,7 +128,7 @@ void Heads::Run() {
   } else if (!collection_ && (began_ == 0 || core_.now >= began_ + kHeadInterval)) {
     Begin();
   } else if (collection_ && core_.now >= collection_->asked_at + collection_->pause) {
-    // Nobody can sign this size any more if pruning has dropped its hashes, so a stalled head is replaced.
+    // Replace a stalled collection: nobody can sign its size if pruning has dropped the hashes.
     const bool is_stalled = core_.now >= collection_->began + 2 * core_.AtLeast(kLongestHeadPause);
     is_stalled && collection_->size < wanted_ && !succession_.MustKeep() ? Begin() : Ask();
   }
@@ -163,9 +162,9 @@ void Heads::Watch() {
   const bool enough =
       std::ranges::any_of(succession_.Vouchers(applied + 1),
                           [&](Succession::Way way) { return std::ranges::all_of(way, can_sign); });
-  // A quorum of the voters is a majority of the signers, unless these have been other nodes.
+  // A quorum of the voters is a majority of the signers, unless the set of signers has changed.
   const bool only_silent = holders.other.empty() && !lists().back().regrouped;
-  // A node that is cut off or far behind can't tell.
+  // A node that is cut off or far behind can't judge this.
   if (enough || only_silent || core_.LeaderHint() == 0 || !core_.HasLinkedQuorum() ||
       applied + core_.options.recent_blocks < core_.GoalSlot()) {
     short_since_ = 0;
@@ -180,12 +179,12 @@ void Heads::Watch() {
 
 void Heads::Serve() {
   if (!core_.effects.keep.empty()) {
-    return;  // a kept head is sent only when it is on the disk: Newcomers count on that
+    return;  // Readmission relies on a kept head being on disk before it is sent.
   }
   std::erase_if(asked_, [this](const auto& entry) {
     const auto& [node, ask] = entry;
     if (origin().empty() || ask.size > core_.machine->applied() + 1) {
-      return false;  // it has not decided as much
+      return false;  // This node has not applied that many blocks yet.
     }
     core_.effects.sign.push_back({node, ask.size, origin()});
     const auto next = std::ranges::upper_bound(kept(), ask.kept, {}, &HeadToKeep::size);
@@ -281,7 +280,7 @@ bool Heads::IsSignedByMajority(const Collection& collection, const SignerList& l
 
 GatheredHead Heads::HeadOf(const Collection& whole) const {
   chain::Note note{chain::FormatHead({origin(), whole.size, *whole.root}), {}};
-  // A note has lines only of keys that the chain names, and it names none of a learner.
+  // A note may only have signatures of keys that the chain names, which excludes learners.
   if (whole.signed_by.contains(core_.options.self)) {
     note.signatures.push_back(whole.log);
   }
@@ -297,7 +296,7 @@ void Heads::Finish() {
   newest_began_ = collection_->began;
   collection_.reset();
   if (succession_.MustKeep() && Keep(newest_.note) && newest_.size < wanted_) {
-    began_ = 0;  // a client waits for a larger head
+    began_ = 0;  // A client waits for a larger head, so start the next collection at once.
   }
 }
 
@@ -314,7 +313,7 @@ void Heads::OnKeptHead(NodeId from, Incarnation incarnation, const KeptHead& kep
   newcomers_.OnKeptHead(from, incarnation, kept);
   if (!lists().empty() && succession_.MustKeep() && Keep(kept.note)) {
     collection_.reset();
-    began_ = 0;  // asks at once for the next one
+    began_ = 0;  // Start the next collection at once.
   }
 }
 

@@ -1,25 +1,25 @@
 #pragma once
-// Signed heads of the history (core/chain/head.h). A head says which blocks are decided up to some
-// slot; clients keep it as a proof.
+// Collects signed heads (core/chain/head.h). A head attests which blocks are decided up to some
+// slot, and clients keep it as a proof.
 //
-// Any node gathers a head when its clients want one. It names the number of blocks that it has
-// applied, and asks all members to sign. Each one signs as soon as it has applied as many blocks
-// itself, and never before: what is decided never changes (R5), so no honest key signs two histories.
-// The node that gathers checks each signature. If the root in it is another one than its own, two
-// nodes know different blocks as decided, which people must know.
+// Any node collects a head when its clients request one: it asks the members to sign the history up
+// to its last applied block. A member signs only once it has applied that block itself. Decided
+// blocks never change (R5), so no honest key signs two histories. The collecting node verifies each
+// signature. A root that differs from its own reveals a fork, which it reports to the operator.
 //
-// A head is whole when a majority of the present signers has signed it, and also a majority of those
-// whom a verifier knows from the heads before. After each change of the signers a head is kept for
-// ever: it leads a verifier from the old signers to the new ones. It ends with the block of that change,
-// whose hashes no checkpoint drops (core/chain/kept_tiles.h). A node that lacks kept
-// heads, because it has lost its disk, gets them from the others (succession.h). A node is readmitted
-// only after that head is kept (newcomers.h). If a majority of the keys is gone all the same, nobody can
-// lead there: the node says so, and an operator asks for a recovery (core/chain/recovery.h).
+// A head is complete when it is signed by a majority of the current signers, and by a majority of
+// the signers that verifiers know from earlier heads. After each change of the signers, nodes store
+// one head forever. This "kept head" leads verifiers from the old signers to the new ones. It ends
+// at the block of the change, whose hashes no checkpoint drops (core/chain/kept_tiles.h). A node
+// that has lost its disk gets the kept heads from its peers (signer_history.h), and is readmitted
+// only after the head for its new key is kept (members/newcomers.h). If a majority of the keys is
+// lost anyway, the node reports it, and an operator must request a recovery
+// (core/chain/recovery.h).
 //
-// M3: a change of voters brings a list of version 3. The change is settled when a quorum of
-// the new voters has stored a head that covers this list. A removed voter may have to sign that head.
+// M3: a change of voters adds a signer list of version 3. The change is settled when a quorum of
+// the new voters has stored a head that covers the list. A removed voter may have to sign it.
 //
-// The replica signs nothing itself: it tells the driver what to sign (SignHead).
+// The replica signs nothing itself. It passes SignHead effects to the driver.
 
 #include <map>
 #include <optional>
@@ -34,9 +34,9 @@
 
 namespace cairn::replica {
 
-/// A head that was gathered here.
+/// A complete head that this node has collected.
 struct GatheredHead {
-  Slot size = 0;     ///< 0: there is none.
+  Slot size = 0;     ///< 0 if there is no head.
   std::string note;  ///< The signed note.
 };
 
@@ -45,44 +45,43 @@ class Heads {
   /// `core` is not owned.
   Heads(Core& core, KnownHeads known);
 
-  /// A client wants a head that covers all that is applied now. newest() has one after a while.
+  /// Requests a head that covers all blocks applied so far. It later appears in newest().
   void Want();
   [[nodiscard]] const GatheredHead& newest() const { return newest_; }
-  /// The cluster key; empty: the chain names no signers yet.
+  /// Returns the cluster key, or an empty string if the chain names no signers yet.
   [[nodiscard]] const std::string& origin() const { return succession_.origin(); }
-  /// After each kIdentify request.
+  /// Returns the signer list as of each kIdentify request.
   [[nodiscard]] const std::vector<SignerList>& lists() const { return succession_.lists(); }
-  /// The notes of the kept heads, the smallest first, and the size of each.
+  /// Returns the kept heads, smallest first.
   [[nodiscard]] const std::vector<HeadToKeep>& kept() const { return succession_.kept(); }
-  /// For each node that signed another history than this node's, a sentence.
+  /// Returns a message for each node that has signed a different history than this node.
   [[nodiscard]] const std::map<NodeId, std::string>& forks() const { return forks_; }
-  /// Set while the cluster serves, and too few of its nodes have keys that verifiers know.
+  /// Has a value while the cluster serves, but too few nodes have keys that verifiers know.
   [[nodiscard]] const std::optional<api::LostProofs>& lost() const { return lost_; }
-  /// An operator has run `cairn key recover`. This has an effect only at a leader, and only if proofs are
-  /// lost or long.
+  /// Handles `cairn key recover`. Has an effect only at a leader, if proofs are lost or long.
   void WantRecovery();
   [[nodiscard]] bool recovery_wanted() const { return recover_; }
   [[nodiscard]] bool renewal_wanted() const { return renew_; }
-  /// Returns a warning if proofs contain many changes of keys (core/chain/recovery.h), or else an empty string.
+  /// Returns a warning if proofs contain many key changes (core/chain/recovery.h), or else "".
   [[nodiscard]] std::string LongProofsWarning() const;
   [[nodiscard]] bool ProofsAreLong() const;
-  /// Returns whether the leader is to renew the keys now.
+  /// Returns whether the leader should propose a renewal now.
   [[nodiscard]] bool IsRenewalDue() const;
   [[nodiscard]] const Succession& succession() const { return succession_; }
 
-  /// The size of the last kept head that is on the disk with all before it, for heartbeats; 0: none.
+  /// Returns the size up to which all kept heads are on disk, or 0. Heartbeats carry it.
   [[nodiscard]] Slot stored() const { return stored_; }
-  /// The driver says whether it has failed to write a kept head, and still tries.
+  /// Sets whether the driver has failed to write a kept head, and is still retrying.
   void SetUnstored(bool unstored) { unstored_ = unstored; }
-  /// Whether the last change of voters needs nothing more for proofs (M3). Requires: it is applied.
+  /// Returns whether the last change of voters is settled (M3). Requires: the change is applied.
   [[nodiscard]] bool IsSettled() const { return Awaited().empty(); }
-  /// What it still needs, as the words behind "waits for"; empty: nothing.
+  /// Describes what that change still needs, as the object of "waits for". Returns "" if nothing.
   [[nodiscard]] std::string Awaited() const;
 
-  /// A block that names signers and could not be read; 0: none. Until it is repaired and the driver has
-  /// called KnowSigners, this node signs and proves nothing.
+  /// Returns the slot of an unreadable block that names signers, or 0. This node signs and proves
+  /// nothing until the block is repaired and the driver has called SetSigners.
   [[nodiscard]] Slot missing() const { return missing_; }
-  /// `known`: by ReadSigners, for all that is applied now.
+  /// Sets the signer lists. `known` must come from ReadSigners and cover all applied blocks.
   void KnowSigners(KnownHeads known);
 
   /// See Newcomers::MayReadmit.
@@ -93,13 +92,13 @@ class Heads {
 
   void OnApplied(const Block& block);
   void OnAskHead(NodeId from, const AskHead& ask) { asked_[from] = ask; }
-  /// This node's own signature, and its line as the log (core/chain/head.h): a head has one such line.
+  /// Adds this node's cosignature, and its log signature (core/chain/head.h). A head has only one.
   void TakeSignature(const Cosigned& own, chain::NoteSignature log);
   void OnCosigned(NodeId from, const Cosigned& cosigned);
   void OnKeptHead(NodeId from, Incarnation incarnation, const KeptHead& kept);
-  /// Does what is due. Call it after blocks were applied.
+  /// Serves signing requests, and starts or advances a collection. Call after applying blocks.
   void Run();
-  /// The same between two turns, when the driver has written the heads of earlier effects.
+  /// Like Run, but for use between turns, when the driver has written the heads of earlier effects.
   void Tick();
 
  private:
@@ -111,9 +110,9 @@ class Heads {
     Slot size = 0;
     Micros began = 0;
     Micros asked_at = 0;
-    Micros pause = 0;  // until the next question
+    Micros pause = 0;
     std::optional<Hash> root = {};
-    chain::NoteSignature log = {};  // known when the root is
+    chain::NoteSignature log = {};  // Set together with `root`.
     std::map<NodeId, Signed> signed_by = {};
   };
 
@@ -123,17 +122,16 @@ class Heads {
   void Serve();
   void Begin();
   void Ask();
-  /// Checks what has come, and ends the gathering if the head is whole.
+  /// Records forks, and finishes the collection if the head is complete.
   void Weigh();
   void Finish();
   [[nodiscard]] GatheredHead HeadOf(const Collection& whole) const;
-  /// Keeps the head if those whom a verifier knows so far have signed it.
+  /// Keeps the head if the signers that verifiers know so far have signed it.
   bool Keep(const std::string& note);
   [[nodiscard]] static bool IsSignedByMajority(const Collection& collection,
                                                const SignerList& list);
-  /// Those who can sign the head that is to be kept, and have not.
+  /// Returns the nodes that can sign the head under collection, but have not yet.
   [[nodiscard]] std::vector<NodeId> YetToSign() const;
-  /// Finds out whether proofs are lost.
   void Watch();
   [[nodiscard]] api::LostProofs HoldersOf(const SignerList& list) const;
 
@@ -141,21 +139,21 @@ class Heads {
   Succession succession_;
   Newcomers newcomers_;
   Slot missing_ = 0;
-  std::vector<std::string> unread_;  // the notes of the kept heads, while a block is missing
+  std::vector<std::string> unread_;  // Of the kept heads, while a block is missing.
   std::map<NodeId, AskHead> asked_;
   std::optional<Collection> collection_;
   GatheredHead newest_;
-  Micros newest_began_ = 0;  // when the gathering of `newest_` began
-  Slot wanted_ = 0;          // the smallest size of a head that satisfies the waiting clients
+  Micros newest_began_ = 0;  // When the collection of `newest_` started.
+  Slot wanted_ = 0;          // The smallest head size that satisfies the waiting clients.
   Micros wanted_until_ = 0;
-  Micros began_ = 0;  // the last gathering
+  Micros began_ = 0;
   std::map<NodeId, std::string> forks_;
   Micros watch_at_ = 0;
-  Micros short_since_ = 0;  // of known keys; 0: there are enough
+  Micros short_since_ = 0;  // 0 while enough nodes have keys that verifiers know.
   std::optional<api::LostProofs> lost_;
   bool recover_ = false;
   bool renew_ = false;
-  Slot announced_ = 0;  // the size of the last head for which the leader sent early heartbeats
+  Slot announced_ = 0;  // The last head size for which the leader sent early heartbeats.
   Slot stored_ = 0;
   bool unstored_ = false;
 };

@@ -1,5 +1,5 @@
-// Who signs heads of the history: the leader has the chain name the keys of the voters, which it
-// knows from their heartbeats, and acceptors check what it says (base/common/signers.h).
+// Records in the chain which keys sign heads (base/common/signers.h). The leader proposes the keys
+// of the voters, which it knows from their heartbeats, and acceptors validate its proposals.
 
 #include <algorithm>
 #include <utility>
@@ -13,7 +13,7 @@ namespace {
 
 bool Identifies(const Block& block) { return std::ranges::any_of(block.requests, NamesSigners); }
 
-/// The keys that the leader hears of, each under the incarnation that has the vote.
+/// Returns the keys that the voters report, each under the incarnation that has the vote.
 Signers KeysHeard(const Core& core, const Incarnations& who, const Newcomers& newcomers) {
   Signers heard;
   for (const auto& [node, incarnation] : who) {
@@ -25,7 +25,8 @@ Signers KeysHeard(const Core& core, const Incarnations& who, const Newcomers& ne
   return heard;
 }
 
-/// Whether `cairn recover` of an older program has given all nodes new directories since the last list.
+/// Returns whether `cairn recover` of an older release has replaced all directories since the last
+/// signer list.
 bool AllAreNew(const Signers& known, const Incarnations& who, const Signers& heard) {
   return HaveSameNodes(known, who) && std::ranges::none_of(known, [&](const auto& each) {
            const auto& [node, signer] = each;
@@ -34,7 +35,7 @@ bool AllAreNew(const Signers& known, const Incarnations& who, const Signers& hea
          });
 }
 
-/// A recovery names all voters. Who is silent keeps its last key, if it has one, until it is heard.
+/// Returns a recovery that lists all voters. An unreachable voter keeps its last key, if any.
 std::optional<Request> NameAll(const Core& core, const Incarnations& who, Signers heard) {
   if (!paxos::HasQuorum(core.log().MembersAt(core.log().tip()),
                         [&heard](const Member& voter) { return heard.contains(voter.id); })) {
@@ -49,7 +50,7 @@ std::optional<Request> NameAll(const Core& core, const Incarnations& who, Signer
   return IfAcceptable(core, MakeRecoveryRequest(known, heard));
 }
 
-/// One node at a time, so that no list is a recovery unless an operator wants one.
+/// Changes one node's key at a time, so that no list is a recovery unless an operator requests it.
 std::optional<Request> NameOne(const Core& core, const Signers& heard) {
   const Signers& known = core.machine->signers().signers;
   for (const auto& [node, signer] : heard) {
@@ -73,7 +74,7 @@ void Replica::ProposeSigners() {
   const Signers heard = KeysHeard(core_, who, heads_.newcomers());
   std::optional<Request> request;
   if (known.empty()) {
-    request = RequestToName(core_, heard);  // it takes the keys of all
+    request = RequestToName(core_, heard);  // The first list needs the keys of all voters.
   } else if (heads_.recovery_wanted() || AllAreNew(known, who, heard)) {
     request = NameAll(core_, who, heard);
   } else {
@@ -86,7 +87,7 @@ void Replica::ProposeSigners() {
   if (!request && heads_.IsRenewalDue()) {
     request = IfAcceptable(core_, chain::MakeRenewalRequest(core_.machine->signers()));
   }
-  if (request && !IsNamingSigners(core_)) {  // one list at a time
+  if (request && !IsNamingSigners(core_)) {  // Only one list may be in flight.
     ExtendForCluster(*std::move(request));
   }
 }
@@ -94,14 +95,15 @@ void Replica::ProposeSigners() {
 bool Replica::MayIdentify(std::span<const BlockPtr> blocks) const {
   if (std::ranges::none_of(blocks, [](const BlockPtr& block) { return Identifies(*block); }) ||
       !core_.log().Has(blocks.front()->slot() - 1, blocks.front()->header.parent)) {
-    return true;  // nearly always; or these blocks do not fit, which the acceptor finds out
+    // The common case, or the blocks don't extend the log, which the acceptor detects.
+    return true;
   }
   SignerList known = core_.machine->signers();
   Members members = core_.machine->members();
   const Slot first = blocks.front()->slot();
   for (Slot slot = core_.machine->applied() + 1; slot < first + blocks.size(); ++slot) {
     const BlockPtr block = slot < first ? core_.log().At(slot) : blocks[slot - first];
-    // A closing block names the keys of the incarnations that it brings itself.
+    // A closing block names the keys of the incarnations that it introduces itself.
     members = MembersAfter(std::move(members), *block);
     for (const Request& request : block->requests) {
       if (!NamesSigners(request)) {

@@ -15,13 +15,13 @@ namespace {
 
 using chain::StatedChange;
 
-/// The bytes of an entry in a proof file, without its key and value. An event has at most one more.
+/// The size of an entry in a proof file, without key and value. An event is at most 1 byte larger.
 constexpr std::size_t kBytesBesideEntry = 72;
 
 /// Lists the changes of one request.
 class ChangeList {
  public:
-  /// With `merges`, the keys of each delete become one change.
+  /// With `merge_deletes`, all keys of one delete become one change.
   explicit ChangeList(bool merges) : merges_(merges) {}
 
   void Add(const kv::Change& change) {
@@ -49,7 +49,7 @@ class ChangeList {
 
  private:
   bool merges_;
-  std::uint32_t deletion_ = 0;  // of the last delete
+  std::uint32_t deletion_ = 0;
   std::vector<StatedChange> changes_;
 };
 
@@ -189,7 +189,7 @@ void StatementMaker::ScanBlock(const kv::StateMachine& machine, const StatementS
     return;
   }
   const kv::Changes changes(*block.value(), machine.EffectsOf(scanned_));
-  // A restore or an import moves the revision without a change that a block shows.
+  // A restore or an import changes the revision without a change in any block.
   needs_index_ = changes.before() != reached_ || Touches(changes, from_, statement_.question.to);
   reached_ = changes.revision();
 }
@@ -200,7 +200,7 @@ Result<StatementMaker::Progress> StatementMaker::ReadEntries(const kv::StateMach
   api::RangeCall past = present;
   past.view = api::View::kAt;
   past.revision = statement_.question.revision;
-  past.goes_on = is_of_the_head_;  // A compaction after the head does not affect it.
+  past.goes_on = is_of_the_head_;  // A compaction after the head must not end the read.
   if (Status readable = kv::CheckReadable(machine, sources.base, past); !readable.ok()) {
     return is_of_the_head_ ? Status::Unavailable(readable.message()) : readable;
   }

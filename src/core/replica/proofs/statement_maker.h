@@ -1,9 +1,9 @@
 #pragma once
-// Computes a statement (core/chain/statement.h) from this node's own blocks and state, in short steps. Nodes
-// with equal chains get equal statements, however far each has applied beyond the head.
+// Computes a statement (core/chain/statement.h) from this node's own blocks and state, in short
+// steps. Nodes with equal chains get equal statements, however far they have applied past the head.
 //
-// Entries are read from a recent state, or from the present state if no block after the head has changed their
-// range. Only otherwise is the index of versions needed.
+// Entries are read from a recent state, or from the current state if no block after the head has
+// changed their range. Only otherwise is the version index needed.
 
 #include <cstddef>
 #include <cstdint>
@@ -21,13 +21,13 @@
 
 namespace cairn::replica {
 
-/// An outcome names each deleted key if there are at most this many.
+/// An outcome lists the deleted keys individually if there are at most this many.
 inline constexpr std::size_t kMaxListedDeletes = 64;
-/// A statement ends before the entry or event that would exceed one of these, unless that is its first.
+/// A statement ends before an entry or event, other than its first, that would exceed either limit.
 inline constexpr std::size_t kMaxStatedBytes = std::size_t{1536} << 10;  ///< In the proof file.
 inline constexpr std::size_t kMaxHashedBytes = std::size_t{64} << 20;    ///< Of values.
 
-/// What a node has stored outside the replica.
+/// Gives a statement access to the data and the key that a node stores outside the replica.
 struct StatementSources {
   kv::Base base = {};
   /// Returns the root of the history of that size, if the node can compute it.
@@ -37,14 +37,14 @@ struct StatementSources {
   /// Reads a part of a range at an earlier revision. Returns kUnavailable while the index lags.
   std::function<Result<api::RangePart>(const api::RangeCall& call)> past;
   std::function<chain::Signature(const std::string& text)> sign;
-  /// Like `past`, but it returns nothing if it would need the index.
+  /// Like `read_past`, but returns nothing if it would need the index.
   std::function<std::optional<api::RangePart>(const api::RangeCall& call)> recent =
       [](const auto&) { return std::nullopt; };
-  /// Called when `recent` lacks the revision. Returns true if it will have those of later heads: the client
-  /// should then ask again, which costs far less than building the index.
+  /// Called when `read_recent` lacks the revision. Returns true if it will have the revisions of
+  /// later heads. The client should then retry, which costs far less than building the index.
   std::function<bool(const api::RangeCall& call, bool is_of_the_head)> prefers_newer_head =
       [](const auto&, bool) { return false; };
-  /// The limits of one statement of changes, equal on all nodes. The simulator lowers them.
+  /// Limits for one statement of changes. Must be equal on all nodes; the simulator lowers them.
   std::size_t max_events = chain::kMaxStatedItems;
   std::size_t max_scanned_bytes = std::size_t{16} << 20;
 };
@@ -60,7 +60,7 @@ class StatementMaker {
                                       const StatementSources& sources);
 
   [[nodiscard]] const chain::Head& head() const { return head_; }
-  /// Explains the last kWaits.
+  /// Returns why Step last returned kWaiting.
   [[nodiscard]] const std::string& delay() const { return delay_; }
   /// Returns the statement without signatures. Requires: Step has returned kDone.
   [[nodiscard]] chain::SignedStatement Take();
@@ -69,7 +69,7 @@ class StatementMaker {
   [[nodiscard]] Status CheckHead(const kv::StateMachine& machine, const StatementSources& sources);
   [[nodiscard]] Status ReadOutcome(const kv::StateMachine& machine,
                                    const StatementSources& sources);
-  /// Checks whether the next block after the head has changed the range.
+  /// Checks whether the next unscanned block after the head has changed the range.
   void ScanBlock(const kv::StateMachine& machine, const StatementSources& sources);
   [[nodiscard]] Result<Progress> ReadEntries(const kv::StateMachine& machine,
                                              const StatementSources& sources);
@@ -86,11 +86,11 @@ class StatementMaker {
   std::optional<std::vector<std::string>> values_;
   std::string delay_;
   bool has_begun_ = false;
-  bool is_of_the_head_;       // the question names no revision
-  bool needs_index_ = false;  // the present state is not the answer
-  Slot scanned_ = 0;          // the last block that ScanBlock has checked,
-  Revision reached_ = 0;      // and the revision after it
-  std::string from_;          // of the keys that are still to be read
+  bool is_of_the_head_;       // The question names no revision.
+  bool needs_index_ = false;  // The current state can't answer the question.
+  Slot scanned_ = 0;          // The last block that ScanBlock has checked.
+  Revision reached_ = 0;      // The revision after that block.
+  std::string from_;
   std::size_t stated_bytes_ = 0;
   std::size_t hashed_bytes_ = 0;
   std::optional<ChangeScan> scan_;

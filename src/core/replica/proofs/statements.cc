@@ -15,7 +15,7 @@ constexpr Micros kMismatchShownFor = 3600 * kSecond;
 constexpr std::size_t kMaxRefusalBytes = 256;
 /// Complete collections wait for late answers only while there are fewer collections than this.
 constexpr std::size_t kMaxCollections = 1024;
-/// A dispute ends after so many wrong answers or refusals, because a node can't answer for a pruned head.
+/// A dispute ends after this many wrong answers or refusals: a node can't answer for a pruned head.
 constexpr unsigned kMaxDisputeReplies = 30;
 
 }  // namespace
@@ -108,7 +108,7 @@ void Statements::Notify(NodeId node, Dispute* dispute) {
 
 void Statements::Work(const StatementSources& sources, const std::function<bool()>& time_is_up) {
   using Progress = StatementMaker::Progress;
-  // The jobs take turns, so that a long one does not delay the others.
+  // Run the jobs round-robin, so that a long job does not delay the others.
   for (std::size_t waiting = 0; waiting < jobs_.size();) {
     Job& job = jobs_.front();
     const Result<Progress> progress = job.maker.Step(*core_.machine, sources);
@@ -145,7 +145,7 @@ void Statements::Finish(Job* job, const Status& status, const StatementSources& 
   }
   Collection& collection = found->second;
   if (!status.ok()) {
-    // Another node may be able to read what this node's disk does not return.
+    // Another node may be able to read what this node's disk can't.
     const bool is_local = status.code() == Code::kIntegrity || status.code() == Code::kOther ||
                           status.code() == Code::kUnavailable;
     collection.verdict =
@@ -184,7 +184,7 @@ void Statements::OnReply(NodeId from, const StatementReply& reply) {
   Collection& collection = found->second;
   const auto own = collection.answers.find(core_.options.self);
   if (collection.verdict && own != collection.answers.end() && own->second.digest == reply.digest) {
-    collection.refusals.try_emplace(from, "it was late");  // Nobody needs its signature checked.
+    collection.refusals.try_emplace(from, "it was late");  // The signature is no longer needed.
     return;
   }
   if (!reply.refusal.empty()) {

@@ -1,15 +1,15 @@
 #pragma once
-// Collects the signatures of a majority under a statement (core/chain/statement.h), and answers the peers that do
-// the same.
+// Collects a majority's signatures for a statement (core/chain/statement.h), and signs for peers.
 //
-// S1: a node signs only under a head whose root it has itself, and only an answer that it has computed from
-// its own applied blocks (statement_maker.h).
-// S2: peers get the question, and return a digest and a signature. A digest that differs from the majority's
-// shows a wrong state. It is reported and never collected, also if it arrives after the proof is complete.
-// The outvoted node is notified, and asks the others the same question. It stops and rebuilds its state only
-// when it has itself verified the signatures of a majority, and of at least two peers, under another answer.
-// It does not report that difference while it still has the state, because a crash would forget the verdict.
-// For the same reason, the notifying node repeats the question until it gets the majority's answer.
+// S1: a node signs only under a head whose root it has itself, and only an answer that it has
+// computed from its own applied blocks (statement_maker.h).
+// S2: peers get the question, and return a digest and a signature. A digest that differs from the
+// majority's reveals a wrong state. It is reported and never collected, even if it arrives after
+// the proof is complete. The outvoted node is notified, and asks the others the same question. It
+// stops and rebuilds its state only after it has itself verified that a majority, including at
+// least two peers, signed another answer. A crash would lose that verdict, so the node does not
+// report the mismatch while it still has the state, and the notifying node repeats the question
+// until it gets the majority's answer.
 // S3: a node works on a bounded number of statements, each for a bounded time.
 
 #include <cstdint>
@@ -27,7 +27,7 @@
 
 namespace cairn::replica {
 
-/// The most statements that a node computes at once for itself, and for each peer.
+/// How many statements a node computes at once for itself, and for each peer.
 inline constexpr std::size_t kMaxOpenStatements = 32;
 
 class Statements {
@@ -38,25 +38,25 @@ class Statements {
     Micros at = 0;
     /// If false, the answer differs only from this node's, and either of the two may be wrong.
     bool is_outvoted = false;
-    bool is_repaired =
-        false;  ///< The node has since given the majority's answer, or had an equal state.
+    /// The node has since given the majority's answer, or had an equal state.
+    bool is_repaired = false;
   };
 
-  /// Owns no argument.
+  /// No argument is owned.
   Statements(Core& core, const Heads& heads, const StateComparison& comparison)
       : core_(core), heads_(heads), comparison_(comparison) {}
 
-  /// Starts to collect a statement under a head that this node has collected. Returns nothing if too many
-  /// are open.
+  /// Starts to collect a statement under a head that this node has collected. Returns nothing if
+  /// too many collections are open.
   [[nodiscard]] std::optional<Id> Begin(const chain::Head& head, const chain::Question& question);
-  /// Returns nothing until the collection ends, which takes a few seconds at most. The error is kIntegrity
-  /// if the majority contradicts this node.
+  /// Returns nothing until the collection ends, which takes a few seconds at most. The result is
+  /// kIntegrity if the majority contradicts this node.
   [[nodiscard]] std::optional<Result<chain::SignedStatement>> Take(Id id);
 
-  /// Computes and signs answers until the time is up. The driver calls it in each turn while is_busy().
+  /// Computes and signs answers until the time is up. Call in each turn while is_busy().
   void Work(const StatementSources& sources, const std::function<bool()>& time_is_up);
   [[nodiscard]] bool is_busy() const { return !jobs_.empty(); }
-  /// Whether Work can make progress without a further event.
+  /// Returns whether RunJobs can make progress without a further event.
   [[nodiscard]] bool HasWork() const { return is_busy() && can_progress_; }
   [[nodiscard]] bool IsIdle() const { return jobs_.empty() && open_ == 0; }
 
@@ -64,9 +64,9 @@ class Statements {
   void OnReply(NodeId from, const StatementReply& reply);
   void Tick();
 
-  /// The nodes whose answers have differed within the last hour.
+  /// Returns the nodes whose answers have differed within the last hour.
   [[nodiscard]] const std::map<NodeId, Mismatch>& mismatches() const { return mismatches_; }
-  /// The number of differing answers since the start.
+  /// Returns the number of differing answers since the process started.
   [[nodiscard]] std::uint64_t mismatch_count() const { return mismatch_count_; }
 
  private:
@@ -82,7 +82,7 @@ class Statements {
     Signers signers;
     Micros deadline = 0;
     Micros asked_at = 0;
-    std::map<NodeId, StatementReply> answers = {};  // with a valid signature, and this node's own
+    std::map<NodeId, StatementReply> answers = {};  // Verified answers, and this node's own.
     std::map<NodeId, std::string> refusals = {};
     std::set<NodeId> reported = {};
     chain::SignedStatement statement = {};
@@ -93,7 +93,7 @@ class Statements {
   /// A question that an outvoted peer has not yet answered like the majority.
   struct Dispute {
     AskStatement ask;
-    Hash digest;  // of the majority's answer
+    Hash digest;  // Of the majority's answer.
     Micros ask_at = 0;
     unsigned replies = 0;
   };
@@ -118,7 +118,7 @@ class Statements {
   std::list<Job> jobs_;
   bool can_progress_ = false;
   std::map<Id, Collection> collections_;
-  std::size_t open_ = 0;  // collections that are not taken
+  std::size_t open_ = 0;  // Collections whose result has not been taken.
   std::map<NodeId, Mismatch> mismatches_;
   std::uint64_t mismatch_count_ = 0;
   std::map<NodeId, Dispute> disputes_;

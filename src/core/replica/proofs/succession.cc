@@ -16,8 +16,8 @@ const Request& ListIn(const Block& block) {
   return *request;
 }
 
-/// Returns whether the request, which has made the list `after`, is a recovery that names all members. A
-/// renewal does not count: nodes must keep the heads before it, because its own proof needs them.
+/// Returns whether the request that produced `after` is the first list or a recovery of all
+/// signers. A renewal does not count, because its proof needs the earlier heads to be kept.
 bool NamesAll(const Request& request, const SignerList& after) {
   if (chain::IsRenewal(request)) {
     return false;
@@ -136,7 +136,7 @@ std::vector<Succession::Way> Succession::Vouchers(Slot size) const {
   if (behind != complete_.begin() && *std::prev(behind) > trusted.last) {
     return {from(trusted), from(ListAt(*std::prev(behind) + 1))};
   }
-  // A leader of release 0.2 names only the changed keys that it hears of.
+  // A leader of release 0.2 lists only the changed keys that were reported to it.
   const auto next = std::ranges::upper_bound(lists_, trusted.last, {}, &SignerList::last);
   if (next != lists_.end() && next->last < size && !next->regrouped &&
       chain::IsRecovery(KeysChanged(trusted, *next), trusted.signers.size())) {

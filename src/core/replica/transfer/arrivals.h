@@ -1,6 +1,6 @@
 #pragma once
-// Records when each peer's slow message last made progress. An answer may be that message or wait behind
-// it, so the timeout of a request runs from then on.
+// Records when a slow message from each peer last made progress. The answer to a request may be
+// that message or be queued behind it, so the request's timeout runs from the last progress.
 
 #include <algorithm>
 #include <array>
@@ -23,7 +23,7 @@ class Arrivals {
   [[nodiscard]] Micros Since(NodeId peer, Micros asked_at) const {
     return std::clamp(at_.at(peer), asked_at, asked_at + kLongestDelay);
   }
-  /// Returns whether a message has made progress within `timeout`, and may still delay that request.
+  /// Returns whether a message has made progress within `timeout`, and may still delay the answer.
   [[nodiscard]] bool IsArriving(NodeId peer, Micros asked_at, Micros timeout, Micros now) const {
     return peer != kAnyPeer && at_.at(peer) != 0 &&
            now < std::min(at_.at(peer), asked_at + kLongestDelay) + timeout;

@@ -1,10 +1,10 @@
 #pragma once
-// The messages by which a node gets a checkpoint file from its peers (install.h).
+// The messages with which a node fetches a checkpoint file from its peers (installer.h).
 //
-//   verb       from -> to     says
-//   Base       any -> node    the blocks that you ask for are pruned; this checkpoint replaces them
-//   FetchPart  node -> any    give me this part of that checkpoint, or this piece of its index
-//   Part       any -> node    the bytes, or that I do not have them
+//   message    from -> to     meaning
+//   Base       peer -> node   the requested blocks are pruned, and this checkpoint replaces them
+//   FetchPart  node -> peer   requests a part of the checkpoint, or a chunk of its index
+//   Part       peer -> node   the requested bytes, or none if the peer lacks them
 
 #include <cstddef>
 #include <cstdint>
@@ -18,12 +18,12 @@ namespace cairn::replica {
 /// Bytes of a checkpoint's index in one message.
 inline constexpr std::size_t kIndexPieceBytes = 256 * 1024;
 
-/// The checkpoint on which a ledger stands. The ledger holds the block of `slot` and all later ones.
+/// The checkpoint at which a ledger begins. The ledger holds the blocks from `slot` on.
 struct Base {
   Slot slot = 0;               ///< 0: the ledger begins with genesis.
   Hash hash = {};              ///< Of the block at that slot.
   Hash digest = {};            ///< Of the checkpoint file.
-  ClusterVersion version = 0;  ///< A program must speak it to read the file.
+  ClusterVersion version = 0;  ///< The cluster version needed to read the file.
 
   friend bool operator==(const Base&, const Base&) = default;
 };

@@ -8,18 +8,16 @@
 namespace cairn::replica {
 namespace {
 
-/// A piece is requested only while it is among the first so many. An answer is one message, so this
-/// bounds the memory.
+/// Only the first this many batches are requested. An answer is one message, so this bounds memory.
 constexpr std::size_t kMaxPieces = 8;
-/// Pieces asked of one peer at a time: the next is in transit while this node learns one.
+/// With two batches in flight, the next one is in transit while this node learns the first.
 constexpr std::size_t kMaxAPeer = 2;
-/// After learning blocks for some time, the node asks for no more for kRest times as long. The
-/// cluster's writes go on meanwhile, and share this machine, or the sources' disks, with catch-up.
+/// After learning blocks, the node pauses for this many times as long. The cluster's writes share
+/// this machine and the sources' disks with catch-up.
 constexpr Micros kRest = 3;
-/// It rests only while it learns this many times as fast as the chain grows.
+/// The node pauses only while it learns at least this many times as fast as the chain grows.
 constexpr Slot kMinSpeedRatio = 2;
 
-/// The last slot that any source knows as decided.
 Slot EndOf(const std::vector<CatchUp::Source>& sources) {
   Slot end = 0;
   for (const CatchUp::Source& source : sources) {
@@ -59,7 +57,7 @@ bool CatchUp::IsResting(Slot decided, Slot end, Micros now) const {
 
 void CatchUp::Plan(Slot decided, const std::vector<Source>& sources) {
   const Slot end = EndOf(sources);
-  // The comparison of speeds restarts now and then, because block sizes and the load change.
+  // Restart the speed comparison periodically, because block sizes and the load change.
   if (pieces_.empty() || decided >= decided_at_start_ + (kMaxPieces * piece_blocks_)) {
     decided_at_start_ = decided;
     end_at_start_ = end;
@@ -67,14 +65,14 @@ void CatchUp::Plan(Slot decided, const std::vector<Source>& sources) {
   if (const auto front = pieces_.begin(); busy() && front->first <= decided &&
                                           front->second.asked == 0 &&
                                           front->second.blocks.empty()) {
-    SplitAfter(decided, &front->second);  // Its first blocks came another way.
+    SplitAfter(decided, &front->second);  // The first blocks of the batch arrived another way.
     Forget(decided);
   }
   Slot next = pieces_.empty() ? decided + 1 : pieces_.rbegin()->second.last + 1;
   while (pieces_.size() < kMaxPieces && next <= end) {
     const Slot last = next + piece_blocks_ - 1;
     if (last > end && !pieces_.empty()) {
-      break;  // the chain still grows: wait until there is a whole piece
+      break;  // The chain is still growing, so wait for a whole batch.
     }
     pieces_[next].last = std::min(end, last);
     next = last + 1;
@@ -89,9 +87,9 @@ std::size_t CatchUp::AskedOf(NodeId node) const {
 std::vector<NodeId> CatchUp::Able(Slot first, const Piece& piece,
                                   const std::vector<Source>& sources) const {
   std::vector<NodeId> able;
-  // Prefer a peer that has the whole piece, and a follower to the leader. A peer that has only a
-  // part will do: after a restart a node may know fewer blocks as decided than when the piece was
-  // planned, and then perhaps no node has all of it.
+  // Prefer a peer that has the whole batch, and a follower to the leader. A peer with only a part
+  // will do: after a restart, a peer may know fewer blocks as decided than when the batch was
+  // planned, so perhaps no peer has all of it.
   for (const Slot needed : {std::min(piece.last, first + blocks_per_message_ - 1), first}) {
     for (const bool leads : {false, true}) {
       for (const Source& source : sources) {
@@ -126,7 +124,7 @@ std::vector<CatchUp::Question> CatchUp::Ask(Slot decided, const std::vector<Sour
     }
     const std::vector<NodeId> able = Able(first, piece, sources);
     if (able.empty()) {
-      piece.not_from.clear();  // begin again with all peers
+      piece.not_from.clear();  // Retry with all peers.
       continue;
     }
     const NodeId idlest =
@@ -149,7 +147,7 @@ bool CatchUp::IsArriving(const Arrivals& arrivals, Micros now) const {
 
 void CatchUp::OnIdle(Micros now) {
   if (busy_since_ != 0 && now > busy_since_) {
-    // The time counts only up to a peer's time to answer: perhaps this node itself was delayed.
+    // Cap the busy time at the timeout, because this node itself may have been delayed.
     rest_until_ = now + kRest * std::min(now - std::exchange(busy_since_, 0), patience_);
   }
 }
@@ -160,7 +158,7 @@ bool CatchUp::Take(NodeId from, const std::vector<BlockPtr>& blocks, Micros now)
     return false;
   }
   Piece& piece = found->second;
-  SplitAfter(blocks.back()->slot(), &piece);  // the rest did not fit into a message
+  SplitAfter(blocks.back()->slot(), &piece);  // The rest did not fit into the message.
   blocks_per_message_ = BlocksPerMessage(blocks);
   piece.asked = 0;
   piece.not_from = {from};
@@ -174,7 +172,7 @@ std::vector<BlockPtr> CatchUp::Next(Slot decided) {
   if (pieces_.empty() || pieces_.begin()->first > decided + 1) {
     return {};
   }
-  return std::exchange(pieces_.begin()->second.blocks, {});  // asked for again if they do not help
+  return std::exchange(pieces_.begin()->second.blocks, {});  // Requested again if they do not help.
 }
 
 }  // namespace cairn::replica

@@ -6,9 +6,9 @@
 namespace cairn::replica {
 namespace {
 
-/// Parts among which the next request is chosen. This bounds the time of a call.
+/// The next request is chosen among this many parts, which bounds the time of a call.
 constexpr std::size_t kPartsInView = 256;
-/// After so many answers of another length for one part, the index is taken to be wrong.
+/// After this many answers of the wrong length for one part, the index is assumed to be wrong.
 constexpr unsigned kMostMisfits = 3;
 
 std::uint32_t BitOfPeer(NodeId node) { return 1U << node; }
@@ -57,7 +57,7 @@ std::vector<Outbound> FileFetch::Ask(std::span<const NodeId> peers, Micros patie
   while (planned_ < parts() && wanted_.size() < kPartsInView) {
     wanted_.try_emplace(planned_++);
   }
-  // One part for each peer in turn, so that all share a small file, too.
+  // Assign parts round-robin, so that all peers share even a small file.
   for (bool more = true; more;) {
     more = false;
     for (const NodeId node : peers) {
@@ -86,7 +86,7 @@ void FileFetch::AskForIndex(std::span<const NodeId> peers, Micros patience, Micr
     Fail(index_from_, now);
     index_asked_at_.reset();
   }
-  // Stay with a peer that answers. Otherwise take the one that has failed longest ago, or never.
+  // Stay with a peer that answers. Otherwise prefer the peer that failed longest ago, or never.
   NodeId chosen = 0;
   for (const NodeId node : peers) {
     if (node == index_from_ && !peers_[node].failed) {
@@ -121,7 +121,7 @@ std::optional<std::size_t> FileFetch::NextFor(NodeId node) {
     const bool fits = bytes == 0 || bytes + index_->LengthOf(next->first) <= kBytesAPeer;
     return fits ? std::optional(next->first) : std::nullopt;
   }
-  if (peer.asked.empty()) {  // it has nothing else to do, so it may try again
+  if (peer.asked.empty()) {  // An idle peer may retry the parts that it failed to send.
     std::for_each(wanted_.begin(), end,
                   [&](auto& part) { part.second.not_from &= ~BitOfPeer(node); });
   }
@@ -141,7 +141,7 @@ void FileFetch::Take(NodeId from, const Part& part, Micros now, std::vector<File
 
 void FileFetch::TakeIndex(NodeId from, const Part& piece, Micros now,
                           std::vector<FileStep>* steps) {
-  // Only the last piece is short, so the number of pieces has a bound, too.
+  // Only the last chunk may be short, which also bounds the number of chunks.
   const bool fits =
       piece.at < piece.index_bytes && piece.index_bytes <= checkpoint::kMaxIndexBytes &&
       piece.bytes.size() == std::min<std::uint64_t>(kIndexPieceBytes, piece.index_bytes - piece.at);
@@ -169,7 +169,7 @@ void FileFetch::TakeIndex(NodeId from, const Part& piece, Micros now,
       goes_on ? index_so_far_->Finish() : Status::Integrity("a piece does not continue the index");
   index_so_far_.reset();
   if (!index.ok() || !index.value()->Expect(base_.slot, base_.digest).ok()) {
-    // If another peer has sent the end, that one now sends all of it.
+    // Blame the first sender. If another peer sent the end, that peer is asked for the whole index.
     Fail(index_begun_by_, now);
     return;
   }
@@ -185,7 +185,7 @@ void FileFetch::TakePart(NodeId from, const Part& part, Micros now, std::vector<
   }
   Wanted& wanted = found->second;
   if (!part.bytes.empty() && index_->Check(part.at, part.bytes).ok()) {
-    // A late answer is as good as one that is awaited.
+    // Accept a valid answer even if its request has timed out.
     if (wanted.asked != 0) {
       peers_[wanted.asked].asked.erase(part.at);
     }
@@ -205,7 +205,7 @@ void FileFetch::TakePart(NodeId from, const Part& part, Micros now, std::vector<
   Fail(from, now);
   const bool misfit = !part.bytes.empty() && part.bytes.size() != index_->LengthOf(part.at);
   if (misfit && !mends_ && ++wanted.misfits == kMostMisfits) {
-    // The digest does not cover the lengths: begin anew with the index of another peer.
+    // The digest does not cover the lengths, so restart with the index of another peer.
     for (const auto& [node, peer] : peers_) {
       Fail(node, node == index_from_ ? now : 0);
     }

@@ -1,7 +1,7 @@
 #pragma once
-// Fetches one checkpoint file, or some parts of it, from all peers at once. It trusts no peer: the digest
-// vouches for the index, and the index for each part. It needs no Replica, so a node that can't start
-// without the file uses it, too.
+// Fetches a checkpoint file, or some of its parts, from all peers at once. It trusts no peer: the
+// digest authenticates the index, and the index authenticates each part. It needs no Replica, so a
+// node that can't start without the file uses it too.
 
 #include <cstddef>
 #include <cstdint>
@@ -20,67 +20,65 @@
 
 namespace cairn::replica {
 
-/// The answer to a FetchPart of the index. `index` is the whole one; empty if the node lacks the file.
+/// Returns the answer to a FetchPart for the index. Pass an empty `index` if the file is missing.
 [[nodiscard]] Part PieceOfIndex(const FetchPart& ask, std::string_view index);
 
 class FileFetch {
  public:
-  /// Parts, and their bytes, that are asked of one peer at a time; one part may exceed the bytes. A node
-  /// checks all that arrive within a turn.
+  /// Limits on the requests in flight to one peer, because a node verifies all parts that arrive
+  /// within one turn. A single part may exceed the byte limit.
   static constexpr std::size_t kPartsAPeer = 8;
   static constexpr std::size_t kBytesAPeer = 512 * 1024;
 
-  /// Fetches the whole file. Its steps are kBegin, kPart for each part, and kFinish. A further kBegin
-  /// starts the file anew.
+  /// Fetches the whole file. Emits kBegin, kPart for each part, and kFinish. Another kBegin
+  /// restarts the file.
   FileFetch(const Base& base, Micros now);
-  /// Fetches these parts of a file whose index is here. Its steps are kMend.
+  /// Fetches the damaged parts of a file whose index is known. Emits kMend for each part.
   FileFetch(const Base& base, checkpoint::IndexPtr index, std::span<const std::size_t> parts,
             Micros now);
 
-  /// Returns the requests to send now. Call it once a tick and after Take. A peer has `patience` to answer.
+  /// Returns the requests to send now. Call once per tick and after OnPart.
   [[nodiscard]] std::vector<Outbound> Ask(std::span<const NodeId> peers, Micros patience,
                                           Micros now, const Arrivals& arrivals = {});
-  /// Takes an answer, and appends what is to be stored.
+  /// Verifies a peer's answer, and appends the steps that store it.
   void Take(NodeId from, const Part& part, Micros now, std::vector<FileStep>* steps);
-  /// More parts of a file that is being mended are damaged.
+  /// Adds parts to a fetch that repairs a file.
   void Add(std::span<const std::size_t> parts);
 
   [[nodiscard]] const Base& base() const { return base_; }
   /// Requires: complete().
   [[nodiscard]] HeldFile file() const { return {base_.slot, base_.digest, index_->file_bytes()}; }
-  /// Whether all steps were given out.
+  /// Returns whether all steps have been emitted.
   [[nodiscard]] bool complete() const { return index_ != nullptr && missing() == 0; }
-  /// When it began, or last got a part or a piece of the index.
+  /// Returns when the fetch began, or last received a part or a chunk of the index.
   [[nodiscard]] Micros progress_at() const { return progress_at_; }
-  /// Parts of the file; 0 until the index is here.
+  /// Returns the number of parts in the file, or 0 until the index has arrived.
   [[nodiscard]] std::size_t parts() const { return index_ ? index_->parts() : 0; }
-  /// Those that it still lacks.
   [[nodiscard]] std::size_t missing() const { return wanted_.size() + parts() - planned_; }
 
  private:
   struct Wanted {
-    NodeId asked = 0;            // 0: no peer at the moment
-    std::uint32_t not_from = 0;  // bit i: node i did not send it
-    unsigned misfits = 0;        // answers whose length was not that in the index
+    NodeId asked = 0;            // The peer with the request in flight, or 0.
+    std::uint32_t not_from = 0;  // Bit i is set if node i failed to send the part.
+    unsigned misfits = 0;        // Answers whose length differed from the index.
   };
   struct Peer {
     std::set<std::size_t> asked = {};
-    Micros since = 0;     // when it last answered or failed, or was asked while nothing was open
-    bool failed = false;  // it is left alone for a while, and then asked for one part
+    Micros since = 0;     // The last answer or failure, or the first request after being idle.
+    bool failed = false;  // A failed peer is skipped for a while, then asked for one part.
   };
 
   [[nodiscard]] bool Rests(NodeId node, Micros patience, Micros now);
   void AskForIndex(std::span<const NodeId> peers, Micros patience, Micros now,
                    std::vector<Outbound>* questions);
-  /// The next part to ask of the peer, if it has room for one.
+  /// Returns the next part to request from the peer, if its limits allow one.
   [[nodiscard]] std::optional<std::size_t> NextFor(NodeId node);
-  /// The offset of the next piece of the index.
   [[nodiscard]] std::uint64_t NextPiece() const {
     return index_so_far_ ? index_so_far_->added() : 0;
   }
   void TakeIndex(NodeId from, const Part& piece, Micros now, std::vector<FileStep>* steps);
   void TakePart(NodeId from, const Part& part, Micros now, std::vector<FileStep>* steps);
-  /// Frees the peer's open parts for other peers.
+  /// Marks the peer as failed, and releases its parts in flight to other peers.
   void Fail(NodeId node, Micros now);
 
   Base base_;
@@ -90,8 +88,8 @@ class FileFetch {
   std::optional<checkpoint::IndexParser> index_so_far_;
   NodeId index_begun_by_ = 0;
   NodeId index_from_ = 0;
-  std::optional<Micros> index_asked_at_;  // empty: the next piece is due
-  std::size_t planned_ = 0;               // each part below it is here or in wanted_
+  std::optional<Micros> index_asked_at_;  // Empty if the next chunk must be requested.
+  std::size_t planned_ = 0;               // Each lower part has arrived or is in `wanted_`.
   std::map<std::size_t, Wanted> wanted_;
   std::map<NodeId, Peer> peers_;
 };

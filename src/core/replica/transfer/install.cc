@@ -11,14 +11,13 @@
 namespace cairn::replica {
 namespace {
 
-/// While the driver has more bytes than this to store, no part is asked for.
+/// No part is requested while the driver has more bytes than this to store.
 constexpr std::size_t kMostFileBacklog = 8 * 1024 * 1024;
-/// Requests for parts that one turn passes on to the driver.
 constexpr std::size_t kMostPartsServed = kMaxNodes * FileFetch::kPartsAPeer;
-/// Work that has made no progress for so many election times is stalled.
+/// A transfer counts as stalled after this many election timeouts without progress.
 constexpr Micros kElectionsToStall = 4;
-/// Each setback doubles that time, and the pause after a failure to store, up to so many times. So a
-/// link that is merely slow does not make a node change between two files for ever.
+/// Each failure doubles the stall time and the pause after a failed store, up to this many times.
+/// So a link that is merely slow does not make a node alternate between two files forever.
 constexpr unsigned kMostSetbacks = 6;
 
 }  // namespace
@@ -71,7 +70,7 @@ void Install::OnFetchPart(NodeId from, const FetchPart& ask) {
 
 void Install::OnPart(NodeId from, const Part& part) {
   if (disks_.HasNone()) {
-    return;  // it was asked for while there was room
+    return;  // The part was requested before the disk filled up.
   }
   for (std::optional<FileFetch>* work : {&fetch_, &copy_, &mend_}) {
     if (*work) {
@@ -165,7 +164,7 @@ bool Install::Helps(Slot slot) const {
 bool Install::Needs(Slot slot) const {
   const Slot next = core_.log().decided() + 1;
   const Slot lost = learner_.last_lost();
-  // A leader that lacks a decided block is deposed, and soon knows it.
+  // A leader that lacks a decided block has been deposed, and will soon find out.
   const bool for_log =
       slot >= next && !core_.leader && (!SomePeerHas(next) || IsStalled(learner_.decided_at()));
   const bool for_hole =
@@ -235,11 +234,11 @@ void Install::Choose() {
   if (able.empty()) {
     return;
   }
-  if (fetch_) {  // each peer's offer gets its turn
+  if (fetch_) {  // Try the peers' offers round-robin.
     const auto next = std::ranges::find_if(able, [&](NodeId node) { return node > chosen_; });
     chosen_ = next != able.end() ? *next : able.front();
     setbacks_ = std::min(setbacks_ + 1, kMostSetbacks);
-  } else {  // the newest file stays longest at the peers
+  } else {  // The peers keep the newest file longest.
     chosen_ =
         *std::ranges::max_element(able, {}, [&](NodeId node) { return offers_.at(node).slot; });
   }

@@ -1,15 +1,17 @@
 #pragma once
-// Takes a peer's base in place of blocks that the peers have pruned (P4 in docs/internals/consensus.md).
+// Installs a peer's base in place of blocks that the peers have pruned (P4 in
+// docs/internals/consensus.md).
 //
-//   1 want      No peer sends the next block, a lost block, or a damaged part of this node's own base,
-//               and a peer has a base that covers it. A Fetch makes that peer name its base.
-//   2 fetch     The file comes from all peers that have it (file_fetch.h). The node stays with that file
-//               while parts arrive, whatever newer bases it hears of.
-//   3 store     The driver makes the file durable, and says so.
-//   4 look again  If the node has passed the slot meanwhile, or its log holds that block, it only learns
-//               the block as decided. Otherwise one write replaces its log by the base (rules.h).
+// 1. Discover: no peer sends the next block, a lost block, or a damaged part of this node's base,
+//    but a peer has a base that covers it. That peer answers a Fetch with its base.
+// 2. Fetch: the file comes from all peers that have it (file_fetch.h). While parts keep arriving,
+//    the node ignores newer bases.
+// 3. Store: the driver makes the file durable, and calls OnFileStored.
+// 4. Confirm: if the node has passed the slot meanwhile, or its log holds that block, it only
+//    learns that the block is decided. Otherwise one write replaces its log with the base
+//    (rules.h).
 //
-// A node that has the blocks, but lacks the agreed checkpoint (pruning.h), takes steps 2 and 3 only.
+// A node that has the blocks but lacks the agreed checkpoint (pruning.h) runs only steps 2 and 3.
 
 #include <cstddef>
 #include <map>
@@ -27,47 +29,45 @@ namespace cairn::replica {
 
 class Install {
  public:
-  /// Nothing is owned.
+  /// No argument is owned.
   Install(Core& core, const Disks& disks, const Learner& learner)
       : core_(core), disks_(disks), learner_(learner) {}
 
-  /// Called once a tick.
   void Run();
   void OnBase(NodeId from, const Base& base);
   void OnFetchPart(NodeId from, const FetchPart& ask);
   void OnPart(NodeId from, const Part& part);
 
-  /// Fetches this file while no base is needed; slot 0: none.
+  /// Sets a file to fetch while no base is needed. Slot 0 means none.
   void Want(const Base& agreed) { wanted_ = agreed; }
-  /// The driver writes the file of this slot from the node's own state, so that one is not fetched; 0: none.
+  /// Sets the slot whose file the driver is writing from local state, or 0. It is not fetched.
   void Avoid(Slot slot) { avoided_ = slot; }
   [[nodiscard]] bool Fetches(Slot slot) const {
     return (fetch_ && fetch_->base().slot == slot) || (copy_ && copy_->base().slot == slot);
   }
 
-  // These do what the functions of StateTransfer with the same names say. The first returns a file that is whole.
+  // See the StateTransfer functions of the same names. OnFileStored returns the file if complete.
   [[nodiscard]] std::optional<HeldFile> OnFileStored(Slot slot, BlockPtr block);
   void SetFileBacklog(std::size_t bytes) { backlog_ = bytes; }
   void NoteDamagedBase(checkpoint::IndexPtr index, std::span<const std::size_t> parts);
 
-  /// The ledger's base has moved.
   void OnBaseMoved() { mend_.reset(); }
-  /// Drops all that peers have offered and sent.
+  /// Drops everything that peers have offered and sent.
   void Forget();
 
-  /// Whether a file is durable and waits for step 4.
+  /// Returns whether a file is durable and ready for step 4.
   [[nodiscard]] bool ready() const { return block_ != nullptr && !disks_.HasNone(); }
-  /// Step 4, before the acceptor's changes are taken. True if the node still needs the base: this turn's
-  /// write must then go through AddBase.
+  /// Runs step 4. Call before the acceptor's changes are taken. Returns true if the node still
+  /// needs the base; this turn's write must then be passed to AddBase.
   [[nodiscard]] bool LookAgain();
-  /// `write` holds the changes of this turn, and the head of the log in memory.
+  /// Adds the base to `write`, which must hold this turn's changes and the in-memory log's head.
   void AddBase(LedgerWrite* write) const;
 
-  /// Whether the peer has lately fetched a base from this node, and has not been heard beyond it since.
+  /// Returns whether the peer has recently fetched this node's base, and has not passed it since.
   [[nodiscard]] bool ServesInstallOf(NodeId node) const { return served_.contains(node); }
 
   [[nodiscard]] bool busy() const { return fetch_ || copy_ || mend_; }
-  /// Whether it fetches a base above the decided slot.
+  /// Returns whether a base above the decided slot is being fetched.
   [[nodiscard]] bool replaces_log() const {
     return fetch_ && fetch_->base().slot > core_.log().decided();
   }
@@ -81,16 +81,16 @@ class Install {
   };
 
   void LearnIfHeld(const Base& base);
-  /// Whether a base at this slot would give the node something that it lacks.
+  /// Returns whether a base at this slot would give the node something that it lacks.
   [[nodiscard]] bool Helps(Slot slot) const;
-  /// Whether it also has no other way to get that.
+  /// Returns whether the base is useful, and the node has no other way to get what it lacks.
   [[nodiscard]] bool Needs(Slot slot) const;
-  /// Whether a connected peer says that it can send this decided block.
+  /// Returns whether a connected peer reports that it can send this decided block.
   [[nodiscard]] bool SomePeerHas(Slot slot) const;
   [[nodiscard]] bool IsStalled(Micros progress_at) const;
-  /// Whether no part has come for a while, and all connected peers have a later base, so none has the file.
+  /// Returns whether no part has arrived for a while, and all connected peers have a later base.
   [[nodiscard]] bool IsPrunedEverywhere(const FileFetch& fetch) const;
-  /// Connected peers that may have a file. Only they get a FetchPart: older programs do not know it.
+  /// Returns the connected peers that may have a file. Older releases don't understand FetchPart.
   [[nodiscard]] std::vector<NodeId> Holders() const;
   [[nodiscard]] bool MayFetch() const;
   void AskForBases();
@@ -103,15 +103,15 @@ class Install {
   const Disks& disks_;
   const Learner& learner_;
   std::map<NodeId, Served> served_;
-  std::map<NodeId, Base> offers_;  // the last base that each peer has named
-  Micros ask_at_ = 0;              // no base is asked for before this time
-  Micros begin_at_ = 0;            // no fetch begins before this time
-  Micros hindered_at_ = 0;         // when no base could help, or no part could be asked for
-  NodeId chosen_ = 0;              // whose offer is fetched
-  unsigned setbacks_ = 0;          // files that were given up or could not be stored
+  std::map<NodeId, Base> offers_;  // The last base that each peer has offered.
+  Micros ask_at_ = 0;
+  Micros begin_at_ = 0;
+  Micros hindered_at_ = 0;  // The last time that no base was useful, or fetching was blocked.
+  NodeId chosen_ = 0;       // The peer whose offer is being fetched.
+  unsigned setbacks_ = 0;   // Files that were abandoned or could not be stored.
   std::optional<FileFetch> fetch_;
-  BlockPtr block_;                 // of the fetched file, once that is durable
-  std::optional<FileFetch> copy_;  // of the wanted file; never beside fetch_
+  BlockPtr block_;                 // The block of the fetched base, once its file is durable.
+  std::optional<FileFetch> copy_;  // Of `wanted_`. Never runs beside `base_fetch_`.
   Base wanted_;
   Slot avoided_ = 0;
   std::optional<FileFetch> mend_;

@@ -36,7 +36,7 @@ Learner::Learner(Core& core, const Disks& disks, const Recovered& recovered,
 
 void Learner::Run(bool goes_on) {
   catch_up_.OnIdle(core_.now);
-  LearnInOrder();  // pieces that waited for a block that came another way
+  LearnInOrder();  // Batches may have waited for a block that arrived another way.
   const Slot decided = core_.log().decided();
   if (decided != last_decided_) {
     last_decided_ = decided;
@@ -50,7 +50,7 @@ void Learner::Run(bool goes_on) {
   }
   if (decided - core_.machine->applied() > core_.options.recent_blocks ||
       !disks_.backpressure().MayAccept()) {
-    waits_ = true;  // the blocks that are here are applied first
+    waits_ = true;  // Apply the blocks that have arrived first.
     return;
   }
   AskForMore(goes_on);
@@ -82,7 +82,7 @@ bool Learner::AwaitsLeader() const {
 
 bool Learner::MaySendBehind(NodeId leader) const {
   const paxos::Heartbeat* const last = core_.election.Last(leader);
-  // The answer to the last Behind may wait behind the leader's earlier blocks. If it is lost, a fetch follows.
+  // The last Behind's answer may be queued behind earlier blocks. If it is lost, a fetch follows.
   const bool is_repeated = asked_leader_for_ == core_.log().decided() + 1;
   const bool fetches = (behind_since_ && (catch_up_.busy() || is_repeated)) ||
                        (last != nullptr && IsFarBehind(last->decided));
@@ -93,7 +93,7 @@ bool Learner::MaySendBehind(NodeId leader) const {
 void Learner::OnBehindSent() {
   leader_deadline_ = core_.now + AnswerTime();
   asked_leader_for_ = core_.log().decided() + 1;
-  in_step_ = true;  // The leader's next blocks should continue the log.
+  in_step_ = true;  // The leader's next blocks should extend the log.
 }
 
 void Learner::AskForMore(bool goes_on) {
@@ -106,7 +106,7 @@ void Learner::AskForMore(bool goes_on) {
     }
     const paxos::Heartbeat& last = *core_.election.Last(node);
     if (last.base > decided + 1) {
-      continue;  // it has pruned the next block (install.h)
+      continue;  // The peer has pruned the next block (installer.h).
     }
     sources.push_back({node, last.decided, last.leading});
     end = std::max(end, last.decided);
@@ -119,11 +119,11 @@ void Learner::AskForMore(bool goes_on) {
   // While the previous leader's blocks still arrive, the new leader is about to send its log.
   const bool is_handover =
       !goes_on && !catch_up_.busy() && IsArrivingAfter(core_.acceptor.accepted().node, since);
-  // The answer to a Behind may have several messages, and a slow one is noticed only after some time.
+  // The answer to a Behind may span several messages, and a slow message is noticed late.
   const bool has_asked = core_.now < leader_deadline_ && !IsStuck();
   const bool is_under_way =
       in_step_ && (is_handover || has_asked || IsArrivingAfter(leader, since));
-  // Fetches alone never reach the tip of a growing chain. Once the gap stops shrinking, a Behind closes it.
+  // Fetches never reach the tip of a growing chain, so a Behind closes a gap that stops shrinking.
   const bool continues = goes_on && (core_.LeaderHint() == 0 || end - decided < gap_at_start_);
   if (!sources.empty() && !is_under_way &&
       (continues || IsFarBehind(end) || stalled || catch_up_.busy())) {
@@ -161,7 +161,7 @@ void Learner::AskForRepair() {
     return;
   }
   const Repair::Range range = repair_.Next();
-  // Choose the node after the one asked last, so that a useless one is not asked twice in a row.
+  // Choose peers round-robin, so that a useless peer is not asked twice in a row.
   NodeId chosen = 0;
   for (const NodeId node : core_.election.peers()) {
     const bool able = core_.election.Linked(node, core_.now) &&
@@ -180,7 +180,7 @@ void Learner::AskForRepair() {
 
 void Learner::OnFetch(NodeId from, const paxos::Fetch& fetch) {
   const paxos::Log& log = core_.log();
-  // The heartbeat of a node that is not linked may be that of an earlier process, with an older release.
+  // An unlinked peer's last heartbeat may be from an earlier process run with an older release.
   const paxos::Heartbeat* const beat =
       core_.election.Linked(from, core_.now) ? core_.election.Last(from) : nullptr;
   const auto answer = AnswerToFetch(from, fetch, beat != nullptr ? beat->speaks : kNewestVersion,
@@ -210,7 +210,7 @@ void Learner::Serve(const ServeBlocks& serve) {
 
 bool Learner::OnBlocks(NodeId from, const paxos::Blocks& blocks) {
   if (disks_.HasNone()) {
-    return false;  // these were asked for while there was room
+    return false;  // The blocks were requested before the disk filled up.
   }
   if (const std::vector<BlockPtr> fitting = repair_.Take(blocks.blocks); !fitting.empty()) {
     fetched_[from] += fitting.size();
@@ -223,7 +223,7 @@ bool Learner::OnBlocks(NodeId from, const paxos::Blocks& blocks) {
   if (blocks.by_hash || !disks_.MayTake()) {
     return false;
   }
-  in_step_ = in_step_ && from != core_.LeaderHint();  // The slow message was no Accept.
+  in_step_ = in_step_ && from != core_.LeaderHint();  // The slow message was not an Accept.
   const Slot before = core_.log().decided();
   if (catch_up_.Take(from, blocks.blocks, core_.now)) {
     fetched_[from] += blocks.blocks.size();
@@ -240,7 +240,7 @@ bool Learner::OnBlocks(NodeId from, const paxos::Blocks& blocks) {
 }
 
 void Learner::LearnInOrder() {
-  while (!disks_.HasNone()) {  // they were asked for while there was room
+  while (!disks_.HasNone()) {  // The disk may have filled up since the request.
     const std::vector<BlockPtr> next = catch_up_.Next(core_.log().decided());
     if (next.empty()) {
       return;
@@ -250,9 +250,9 @@ void Learner::LearnInOrder() {
 }
 
 void Learner::Learn(const std::vector<BlockPtr>& blocks) {
-  // A piece may have waited here for its parent. If it does not fit, it is asked for again.
+  // A batch may have waited for its parent. If it does not fit the log, it is requested again.
   if (!core_.acceptor.Contradicts(blocks) && core_.acceptor.Learn(blocks)) {
-    on_overruled_();  // R5: others decided something else
+    on_overruled_();  // R5: the others have decided different blocks.
   }
 }
 

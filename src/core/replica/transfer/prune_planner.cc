@@ -7,8 +7,8 @@
 namespace cairn::replica {
 namespace {
 
-/// A leader waits so many election times before it replaces a checkpoint. Each replacement in a row doubles
-/// the wait, to five minutes or so: what made the files fail, such as a full disk, may last.
+/// A leader waits this many election timeouts before it replaces a checkpoint. Each consecutive
+/// replacement doubles the wait, up to about five minutes: a cause such as a full disk may persist.
 constexpr Micros kElectionsToReplace = 4;
 constexpr unsigned kMostReplaceDoublings = 8;
 
@@ -43,7 +43,7 @@ CheckpointVotes CountCheckpointVotes(const Core& core, const Hash& digest, bool 
     } else if (last->checkpoint == slot) {
       count(last->digest, last->taking);
     } else {
-      ++votes.coming;  // or it is ahead, and this node will soon see why
+      ++votes.coming;  // Or the voter is ahead, and this node will soon learn the outcome.
     }
   }
   return votes;
@@ -63,7 +63,7 @@ void PrunePlanner::OnApplied(const Block& block) {
 
 bool PrunePlanner::IsDue(std::uint64_t last_bytes) const {
   const kv::Retention& retention = core_.machine->retention();
-  // The last kPrune alone is no reason: an idle cluster comes to rest.
+  // The last kPrune alone triggers no checkpoint, so that an idle cluster stays idle.
   if (retention.policy.kind == RetentionPolicy::Kind::kAll ||
       core_.machine->applied() <= retention.agreed.slot + 1) {
     return false;
@@ -95,8 +95,8 @@ std::optional<Request> PrunePlanner::Conclude(const CheckpointVotes& votes) {
   if (votes.Agree() && PolicyAllows()) {
     return PruneRequest({retention.pending.slot, votes.digest, retention.pending.revision});
   }
-  // A new checkpoint does not make different states equal, and under a period it begins a new wait. So
-  // absent voters have time to return until the checkpoint is needed.
+  // A new checkpoint does not make different states equal, and it restarts a retention period. So
+  // absent voters may return until the checkpoint is needed.
   const std::size_t may_return = PolicyAllows() ? 0 : votes.absent;
   if (votes.lost == 0 || votes.named + votes.coming + may_return >= votes.quorum) {
     replace_at_.reset();

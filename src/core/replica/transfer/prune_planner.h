@@ -1,15 +1,15 @@
 #pragma once
 // Decides when a leader seals kCheckpoint and kPrune (P1 and P2 in docs/internals/consensus.md).
 //
-//   policy      a checkpoint is due                                  it may be pruned
+//   policy      a checkpoint is due                           it may be pruned
 //   all         never
-//   compacted   after enough bytes of blocks; also after a           once clients have compacted to its
-//               compaction, if the store has shrunk or disks are     revision
-//               full
-//   a period    as soon as there is a new block                      once its block is that old
+//   compacted   after enough bytes of blocks, or after a      once clients have compacted to its
+//               compaction if the store has shrunk or the     revision
+//               disks are full
+//   a period    as soon as there is a new block               once its block is that old
 //
-// A checkpoint that an admin has ordered may be pruned at once. Each node keeps a planner current, because
-// any may lead next.
+// A checkpoint that an admin has forced may be pruned at once. Every node keeps its planner up to
+// date, because any node may become the leader.
 
 #include <cstddef>
 #include <cstdint>
@@ -21,38 +21,38 @@
 
 namespace cairn::replica {
 
-/// Each voter counts in one of the numbers at most: one with a rarer digest counts in none.
+/// The voters' reports on the pending checkpoint. A voter with a minority digest is not counted.
 struct CheckpointVotes {
-  Hash digest = {};        ///< The one that most voters name.
+  Hash digest = {};        ///< The digest that most voters report.
   std::size_t named = 0;   ///< Voters that have a file with that digest.
-  std::size_t coming = 0;  ///< They write the file, or have yet to apply its block.
-  std::size_t lost = 0;    ///< They have passed that block without a file.
-  std::size_t absent = 0;  ///< They are not connected, have no vote, or can't take that block.
+  std::size_t coming = 0;  ///< Voters that are writing the file, or have yet to apply its block.
+  std::size_t lost = 0;    ///< Voters that have passed the block without a file.
+  std::size_t absent = 0;  ///< Voters that are disconnected, fenced, or too full to take the block.
   std::size_t quorum = 0;
 
   [[nodiscard]] bool Agree() const { return named >= quorum; }
-  /// Whether the connected voters may still agree.
+  /// Returns whether the connected voters may still agree.
   [[nodiscard]] bool MayAgree() const { return named + coming >= quorum; }
 };
 
-/// `digest` and `taking` are what this node's heartbeats say. Requires: a checkpoint is pending.
+/// `digest` and `taking` are this node's own report. Requires: a checkpoint is pending.
 [[nodiscard]] CheckpointVotes CountCheckpointVotes(const Core& core, const Hash& digest,
                                                    bool taking);
 
 class PrunePlanner {
  public:
-  /// Nothing is owned. `block_bytes`: see Recovered.
+  /// No argument is owned. `block_bytes` is Recovered::block_bytes.
   PrunePlanner(const Core& core, const Disks& disks, std::uint64_t block_bytes)
       : core_(core), disks_(disks), bytes_(block_bytes) {}
 
   void OnApplied(const Block& block);
   void SetLiveBytes(std::uint64_t bytes) { live_bytes_ = bytes; }
 
-  /// Whether a checkpoint is due. Requires: none is pending. `last_bytes`: the size of the last one.
+  /// Returns whether a checkpoint is due, given the last one's size. Requires: none is pending.
   [[nodiscard]] bool IsDue(std::uint64_t last_bytes) const;
-  /// A leader's next record for the pending checkpoint: its kPrune, or a kCheckpoint that replaces it.
+  /// Returns the pending checkpoint's kPrune, or a kCheckpoint that replaces it, if either is due.
   [[nodiscard]] std::optional<Request> Conclude(const CheckpointVotes& votes);
-  /// What the pending checkpoint waits for, as api::ReplicaStatus says it.
+  /// Describes what the pending checkpoint waits for, for api::ReplicaStatus.
   [[nodiscard]] std::string Waits(const CheckpointVotes& votes) const;
 
  private:
@@ -60,15 +60,15 @@ class PrunePlanner {
 
   const Core& core_;
   const Disks& disks_;
-  std::uint64_t bytes_;                 // of the blocks above the agreed checkpoint
-  std::uint64_t bytes_to_pending_ = 0;  // those of them up to the pending one
+  std::uint64_t bytes_;                 // Of the blocks above the agreed checkpoint.
+  std::uint64_t bytes_to_pending_ = 0;  // The share of those up to the pending checkpoint.
   std::optional<std::uint64_t> live_bytes_;
-  std::optional<Micros> replace_at_;  // while no quorum can have the pending checkpoint
-  unsigned replaced_ = 0;             // checkpoints in a row that this node has replaced
+  std::optional<Micros> replace_at_;  // Set while no quorum can have the pending checkpoint.
+  unsigned replaced_ = 0;             // Consecutive checkpoints that this node has replaced.
 };
 
-/// Whether the log holds a kRetain, kCheckpoint or kPrune that is not applied yet. A leader seals one at a
-/// time, so it judges each by the state that the record will meet.
+/// Returns whether the log holds an unapplied kRetain, kCheckpoint or kPrune. A leader seals one
+/// such record at a time, so that it plans each against the state to which it will be applied.
 [[nodiscard]] bool AwaitsRetentionRecord(const Core& core);
 
 }  // namespace cairn::replica

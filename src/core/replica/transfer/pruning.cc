@@ -23,8 +23,8 @@ bool Pruning::OnApplied(const Block& block) {
     return false;
   }
   Run();
-  // Only the target can still be unfinished, and it goes first. A checkpoint below a peer's base is
-  // outdated.
+  // A file that is still being written is the target, which has priority. A checkpoint below a
+  // peer's base is outdated.
   if (retention().pending.slot != slot || differs_ != 0 || taking_ != 0 || files_.contains(slot) ||
       install_.Fetches(slot) || core_.GreatestBase() > slot || disks_.HasNone()) {
     return false;
@@ -40,7 +40,7 @@ void Pruning::OnTaken(const HeldFile& file) {
   }
   if (!file.digest.IsZero()) {
     files_[file.slot] = file;
-    // The file may have been finished just after it was given up. Run decides anew whether it is needed.
+    // The file may have been finished just after it was discarded. Update decides again.
     std::erase(core_.effects.discard, file.slot);
   }
 }
@@ -61,7 +61,7 @@ void Pruning::Run() {
   if (target_) {
     Compare(target_->base.slot, target_->base.digest);
   }
-  // Under a period kPrune comes late, and a wrong state must not wait for it.
+  // With a retention period kPrune comes late, so look for a wrong state before it.
   if (const Slot pending = retention().pending.slot; pending != 0 && files_.contains(pending)) {
     if (const CheckpointVotes votes = Votes(); votes.Agree()) {
       Compare(pending, votes.digest);
@@ -94,7 +94,7 @@ void Pruning::Compare(Slot slot, const Hash& agreed) {
 }
 
 void Pruning::DiscardUnneeded() {
-  // A file above the applied slot is from an earlier life or from a peer, and may be needed yet.
+  // A file above the applied slot, from an earlier process run or a peer, may be needed later.
   const auto is_needed = [this](Slot slot) {
     return slot <= core_.base.slot || slot > core_.machine->applied() ||
            slot == retention().pending.slot || slot == retention().agreed.slot ||
@@ -107,8 +107,8 @@ void Pruning::DiscardUnneeded() {
     }
     return goes;
   });
-  // The driver writes one file at a time, and the pending checkpoint precedes all but the target.
-  // Without a pending one the agreed file is finished: a fetched copy would not test this state.
+  // The driver writes one file at a time, and only the target outranks the pending checkpoint. If
+  // none is pending, finish the agreed file: a fetched copy would not test this node's state.
   const bool is_target = target_ && taking_ == target_->base.slot;
   const Slot next = retention().pending.slot != 0 ? retention().pending.slot : Agreed().slot;
   if (taking_ != 0 && taking_ != next && !is_target) {
@@ -124,8 +124,8 @@ std::optional<Base> Pruning::BaseToMove() const {
 }
 
 std::string Pruning::Holdback() const {
-  // A node that catches up may not have applied the restore that makes its target an orphan. A voter has
-  // applied it, because a restore replaces all incarnations.
+  // A node that catches up may not have applied the restore that makes its target an orphan. A
+  // voter has applied it, because a restore replaces all incarnations.
   const bool is_voter =
       core_.machine->members().Votes(core_.options.self, core_.options.incarnation);
   if (is_voter ? IsOrphan(target_->base.slot, target_->agreed_at)
@@ -135,9 +135,9 @@ std::string Pruning::Holdback() const {
   if (!disks_.HasRoom() || core_.now - target_->since >= core_.options.base_patience) {
     return {};
   }
-  // Such a node would have to install the checkpoint, and perhaps one after the other. Waiting does not
-  // help a program that is too old, nor a full disk, which takes no block until a peer's base moves. A node
-  // is silent while it restarts from the base that it has installed.
+  // Wait for lagging peers, which would otherwise have to install one checkpoint after another.
+  // Waiting does not help a release that is too old, nor a full disk, which takes no block until a
+  // peer's base moves. A peer is disconnected while it restarts from a base that it has installed.
   for (const NodeId node : core_.election.peers()) {
     const paxos::Heartbeat* const last = core_.election.Last(node);
     const bool is_behind = core_.election.Linked(node, core_.now)
@@ -165,7 +165,8 @@ std::optional<Request> Pruning::NextRecord() {
 }
 
 bool Pruning::HasOrderFor(Slot slot) const {
-  // An earlier order that makes progress ends first, so that orders do not replace each other for ever.
+  // Let an earlier request that makes progress finish, or requests could replace each other
+  // forever.
   return retention().ordered && (retention().pending.slot > slot || Votes().MayAgree());
 }
 

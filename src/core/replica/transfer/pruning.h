@@ -1,14 +1,14 @@
 #pragma once
-// A node's checkpoint files, from kCheckpoint to the move of its base (P1 to P3 in
-// docs/internals/consensus.md). The driver writes and deletes the files; this class says which, and when.
+// Manages a node's checkpoint files, from kCheckpoint to the move of its base (P1 to P3 in
+// docs/internals/consensus.md). It decides which files the driver writes and deletes, and when.
 //
-//   P1  take     The node applies kCheckpoint. It writes the file, and its heartbeats name the digest.
-//   P2  agree    It applies kPrune. Without the file it fetches that (install.h). With another digest its
-//                state is wrong, and its life ends.
-//   P3  move     The agreed file becomes the target, and stays that until the base is there. So a slow
-//                node reaches a base, however fast newer checkpoints are agreed.
+//   P1  take   The node applies kCheckpoint, writes the file, and sends the digest in heartbeats.
+//   P2  agree  The node applies kPrune. If it lacks the file, it fetches it (installer.h). If its
+//              digest differs, its state is wrong, and the replica exits.
+//   P3  move   The agreed file becomes the target, and remains so until the base has moved there.
+//              So a slow node reaches a base, however fast newer checkpoints are agreed.
 //
-// Above its base a node keeps three files at most: the target, the agreed one and the pending one.
+// Above its base a node keeps at most three files: the target, the agreed and the pending one.
 
 #include <cstdint>
 #include <map>
@@ -25,32 +25,32 @@ namespace cairn::replica {
 
 class Pruning {
  public:
-  /// Nothing is owned.
+  /// No argument is owned.
   Pruning(Core& core, const Disks& disks, Install& install, const Recovered& recovered);
 
-  /// Returns whether the driver must take a checkpoint of the state as it is now.
+  /// Returns whether the driver must take a checkpoint of the current state.
   [[nodiscard]] bool OnApplied(const Block& block);
-  /// The driver has written a file; without a digest it has failed.
+  /// Records a file that the driver has written. A zero digest means that the write failed.
   void OnTaken(const HeldFile& file);
   void OnFetched(const HeldFile& file) { files_[file.slot] = file; }
   void OnLost(Slot slot) { files_.erase(slot); }
   void SetLiveBytes(std::uint64_t bytes) { planner_.SetLiveBytes(bytes); }
   void HoldBase(bool held) { held_ = held; }
-  /// Compares digests, chooses the target, and gives up the files that nobody needs. Call it once a tick,
-  /// and after a change of the files or the base.
+  /// Compares digests, chooses the target, and discards unneeded files. Call once per tick, and
+  /// after a change of the files or the base.
   void Run();
-  /// The slot of a checkpoint at which this node's digest is not the quorum's; 0: there is none.
+  /// Returns the slot of a checkpoint whose local digest differs from the quorum's, or 0.
   [[nodiscard]] Slot differs() const { return differs_; }
 
-  /// Whether the ledger must record the decided slot, even if there is no other reason to write.
+  /// Returns whether the ledger must record the decided slot, even with nothing else to write.
   [[nodiscard]] bool NeedsWrite() const { return target_ && target_->agreed_at > durable_; }
   void OnDurable(Slot decided) { durable_ = decided; }
   /// See StateTransfer::BaseToMove.
   [[nodiscard]] std::optional<Base> BaseToMove() const;
 
-  /// The record that a leader should seal now, if any.
+  /// Returns the record that a leader should seal now, if any.
   [[nodiscard]] std::optional<Request> NextRecord();
-  /// Whether an admin's order for the blocks up to `slot` must wait for the pending checkpoint.
+  /// Returns whether an admin's request to prune up to `slot` must wait for the pending checkpoint.
   [[nodiscard]] bool HasOrderFor(Slot slot) const;
 
   void Tell(paxos::Heartbeat* heartbeat) const;
@@ -65,12 +65,12 @@ class Pruning {
 
   [[nodiscard]] const kv::Retention& retention() const { return core_.machine->retention(); }
   [[nodiscard]] Base Agreed() const;
-  /// Whether the node needs the agreed file, and a peer may have it.
+  /// Returns whether the node needs the agreed file, and a peer may have it.
   [[nodiscard]] bool MustFetch() const;
-  /// Whether the quorum that had this file was lost with an earlier era. A restore or recovery keeps no
-  /// file but that of the base, so no peer could repair a copy that this node has written in its replay.
+  /// Returns whether the quorum that had this file belongs to an earlier era. A restore or recovery
+  /// keeps only the base's file, so no peer could repair a copy that this node wrote in its replay.
   [[nodiscard]] bool IsOrphan(Slot slot, Slot agreed_at) const;
-  /// Without a digest if the file is not here.
+  /// Returns a zero digest if this node lacks the file.
   [[nodiscard]] HeldFile FileAt(Slot slot) const;
   [[nodiscard]] bool HasOrTakes(Slot slot) const {
     return files_.contains(slot) || taking_ == slot;
@@ -79,7 +79,7 @@ class Pruning {
   [[nodiscard]] CheckpointVotes Votes() const;
   void Compare(Slot slot, const Hash& agreed);
   void DiscardUnneeded();
-  /// What holds the target back; empty if nothing does.
+  /// Describes what delays the move to the target. Returns "" if nothing does.
   [[nodiscard]] std::string Holdback() const;
   [[nodiscard]] std::string Waits() const;
 
@@ -87,10 +87,10 @@ class Pruning {
   const Disks& disks_;
   Install& install_;
   PrunePlanner planner_;
-  std::map<Slot, HeldFile> files_;  // from the base on
-  Slot taking_ = 0;                 // 0: the driver writes no file
+  std::map<Slot, HeldFile> files_;  // The base's file and later ones.
+  Slot taking_ = 0;                 // 0 while the driver writes no file.
   std::optional<Target> target_;
-  Slot durable_;  // the decided slot in the ledger's head
+  Slot durable_;  // The decided slot in the ledger's head.
   bool held_ = false;
   Slot differs_ = 0;
 };

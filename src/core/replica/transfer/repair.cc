@@ -39,7 +39,7 @@ Slot Repair::missing() const {
 
 Repair::Range Repair::Next() const {
   CAIRN_CHECK(!whole(), "only what is lost is asked for");
-  // Ask for the upper end of a hole: only there is the hash of the fitting block known.
+  // Request the upper end of a hole, because only there is the expected hash known.
   const Hole& hole = holes_.back();
   return {hole.last - std::min(chunk_ - 1, hole.last - hole.first), hole.last};
 }
@@ -53,7 +53,7 @@ std::vector<BlockPtr> Repair::Take(const std::vector<BlockPtr>& blocks) {
   const Slot first = blocks.front()->slot();
   const Slot last = blocks.back()->slot();
   if (first == asked.first && last < asked.last) {
-    chunk_ = last - first + 1;  // more don't fit into a message: the next try reaches the end
+    chunk_ = last - first + 1;  // No more fit into a message, so request fewer to reach the end.
   }
   for (auto hole = holes_.begin(); hole != holes_.end();) {
     const std::vector<BlockPtr> filled = Fill(&*hole, blocks);

@@ -1,7 +1,7 @@
 #pragma once
-// Decided blocks that this node's disk has lost, and how they are restored. No peer is trusted: a
-// block fits a hole if its hash is the one that the block above the hole names, and the links
-// between the blocks determine everything below it.
+// Tracks the blocks that this node's disk has lost, and verifies their replacements. It trusts no
+// peer: the block above a hole names the hash of the hole's last block, and the parent hashes
+// determine all blocks below.
 
 #include <optional>
 #include <vector>
@@ -18,27 +18,27 @@ class Repair {
 
   [[nodiscard]] bool whole() const { return holes_.empty(); }
   [[nodiscard]] const std::vector<Hole>& holes() const { return holes_; }
-  /// Number of missing blocks.
+  /// Returns the number of missing blocks.
   [[nodiscard]] Slot missing() const;
 
-  /// Slots first..last. They are decided, so any node whose log reaches them can send them.
+  /// An inclusive range of slots. Any node whose log reaches them can send them.
   struct Range {
     Slot first = 0;
     Slot last = 0;
   };
-  /// What to ask a peer for. Requires: !whole().
+  /// Returns the slots to request next. Requires: !complete().
   [[nodiscard]] Range Next() const;
-  /// Takes a peer's blocks, in slot order, each linked to the one before. Returns those that fill
-  /// holes; they are no longer missing.
+  /// Returns those of a peer's blocks that fill holes, and shrinks the holes. Returns none unless
+  /// the blocks form a chain in slot order.
   std::vector<BlockPtr> Take(const std::vector<BlockPtr>& blocks);
-  /// The ledger has this base now: the blocks below it are no longer missing.
+  /// Stops tracking the blocks below the ledger's new base.
   void StrikeBelow(Slot base);
 
  private:
   std::vector<BlockPtr> Fill(Hole* hole, const std::vector<BlockPtr>& blocks);
 
   std::vector<Hole> holes_;
-  Slot chunk_ = kLargestChunk;  // blocks that a peer seems to send at a time
+  Slot chunk_ = kLargestChunk;  // How many blocks a peer seems to send at a time.
   static constexpr Slot kLargestChunk = 256;
 };
 

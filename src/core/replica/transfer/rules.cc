@@ -13,7 +13,7 @@ std::variant<std::monostate, Base, ServeBlocks> AnswerToFetch(NodeId from,
   if (fetch.from == 0 || fetch.from > last) {
     return {};
   }
-  // A hole is filled from its upper end, so the blocks from the base on help it, too.
+  // A hole is filled from its upper end, so the blocks from the base on are useful for it too.
   if ((fetch.by_hash ? last : fetch.from) >= base.slot) {
     return ServeBlocks{from, std::max(fetch.from, base.slot), last, head.decided, fetch.by_hash};
   }

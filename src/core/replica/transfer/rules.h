@@ -1,5 +1,6 @@
 #pragma once
-// The two decisions that a running node (state_transfer.h) and a starting one (startup_transfer.h) share.
+// The decisions that a running node (state_transfer.h) and a starting node (startup_transfer.h)
+// share: how to answer a Fetch, and how to install a base.
 
 #include <optional>
 #include <variant>
@@ -8,16 +9,16 @@
 
 namespace cairn::replica {
 
-/// Returns what a node with this base and head sends for a Fetch: nothing, its base, or a range of blocks.
-/// A base without a hash is never offered. `supports` is the greatest cluster version that the sender supports.
+/// Returns what a node with this base and head sends for a Fetch: nothing, its base, or a range of
+/// blocks. A base is offered only if it has a hash and the requester supports its version.
 [[nodiscard]] std::variant<std::monostate, Base, ServeBlocks> AnswerToFetch(
     NodeId from, const paxos::Fetch& fetch, ClusterVersion supports, const Base& base,
     const LedgerHead& head);
 
-/// Extends `write`, which has the node's head, so that it also installs the base (P4). That equals learning
-/// all blocks up to the base as decided: no ballot changes, and only blocks that contradict the base are
-/// dropped. `own` is the hash of the node's block at the base's slot; it is empty if the node has no such
-/// block, or has lost it. Returns nothing if the node knows another block as decided at that slot.
+/// Extends `write`, which has the node's head, to also install the base (P4). That equals learning
+/// all blocks up to the base as decided: no ballot changes, and only blocks that contradict the
+/// base are dropped. `own_hash` is the hash of the node's block at the base's slot, or empty if the
+/// node lacks that block. Returns nothing if the node knows another block as decided at that slot.
 [[nodiscard]] std::optional<LedgerWrite> WriteOfInstall(LedgerWrite write, const NewBase& base,
                                                         const std::optional<Hash>& own);
 

@@ -12,9 +12,9 @@ namespace {
 
 constexpr Micros kAnswerTimeout = 300'000;
 constexpr Micros kAskForBasesEvery = kSecond / 2;
-/// A file of which no part has arrived for this time gives way to a later one.
+/// After this time without a part, the node switches to a later base.
 constexpr Micros kFileTimeout = 2 * kSecond;
-/// After this time without a part, a later base gives way to the node's own one again.
+/// After this time without a part of the later base, the node switches back to its own base.
 constexpr Micros kLaterBaseTimeout = 10 * kSecond;
 /// A node gives up after it has heard a leader with a majority for this time without any progress.
 constexpr Micros kGiveUpAfter = 3 * kSecond;
@@ -116,7 +116,7 @@ void StartupTransfer::OnPart(NodeId from, const Part& part) {
     led_from_ = led_until_ = 0;
     if (step.kind == FileStep::Kind::kBegin && std::exchange(lacks_index_, false)) {
       step.kind = FileStep::Kind::kRepairIndex;
-      fetch_.reset();  // NoteDamagedBase continues
+      fetch_.reset();  // The fetch continues in OnDamagedBase.
     } else if (step.kind == FileStep::Kind::kMend && fetch_->complete()) {
       lacks_base_ = false;
       fetch_.reset();
@@ -127,7 +127,7 @@ void StartupTransfer::OnPart(NodeId from, const Part& part) {
 
 void StartupTransfer::Tick(Micros now) {
   now_ = now;
-  // Each decision below rests on the disk as it is after the pending effects.
+  // The decisions below assume that all pending effects are on the disk.
   if (outcome() || effects_.write.needed) {
     return;
   }
@@ -185,7 +185,7 @@ bool StartupTransfer::MustGiveUp() const {
   if (led_until_ < arrivals_.Since(Arrivals::kAnyPeer, led_from_) + kGiveUpAfter) {
     return false;
   }
-  // Peers answer no request of a node whose disk they know to be stale. One message proves nothing.
+  // Peers ignore a node whose disk they know to be stale. A single report is not enough evidence.
   if (IsAccused() && *last_accused_at_ - first_accused_at_ >= kSecond) {
     return true;
   }
@@ -228,7 +228,7 @@ void StartupTransfer::ChooseLaterBase() {
     }
   }
   if (latest.version != 0) {
-    // An offer is used once, so that a peer that has gone does not hide the bases of the others.
+    // Use each offer once, so that a peer that has gone does not hide the bases of the others.
     offers_.clear();
     lacks_index_ = false;
     fetch_.emplace(latest, now_);
@@ -250,7 +250,7 @@ void StartupTransfer::InstallStoredBase() {
   if (!write) {
     outcome_ = Outcome::kOtherChain;
   } else if (!IsAccused() || !CountsAsCommit(*write, options_.head)) {
-    // R7: a commit that counts would hide that an accused directory is an old copy.
+    // R7: a commit that counts would hide that a directory reported as stale is an old copy.
     effects_.write = *write;
     outcome_ = Outcome::kNewBase;
   }

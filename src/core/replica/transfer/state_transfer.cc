@@ -16,7 +16,7 @@ StateTransfer::StateTransfer(Core& core, const Disks& disks, const Recovered& re
 void StateTransfer::OnCheckpointTaken(const HeldFile& file) {
   pruning_.OnTaken(file);
   RunPruning();
-  core_.beat_at = 0;  // heartbeats go out at once: the leader waits for the digest
+  core_.beat_at = 0;  // Send heartbeats at once, because the leader waits for the digest.
 }
 
 void StateTransfer::OnFileStored(Slot slot, BlockPtr block) {
@@ -35,7 +35,7 @@ void StateTransfer::SetBase(const Base& base) {
   CAIRN_CHECK(base.slot >= core_.base.slot && base.slot <= core_.log().decided(),
               "a base moves up, and its block is decided");
   core_.base = base;
-  // Pruned blocks leave memory too, so a node answers its peers as it would after a restart.
+  // Drop pruned blocks from memory too, so that the node answers peers as it would after a restart.
   core_.acceptor.Trim(std::min(base.slot, core_.machine->applied()), 0, 0);
   learner_.OnBaseMoved();
   install_.OnBaseMoved();
@@ -55,7 +55,8 @@ void StateTransfer::Forget() {
 }
 
 void StateTransfer::OnBase(NodeId from, const Base& base) {
-  // A piece that begins below the base would be asked for in vain, even after its first blocks are decided.
+  // A batch that begins below the peer's base would be requested in vain, even after its first
+  // blocks are decided.
   learner_.ForgetPieces();
   install_.OnBase(from, base);
 }
@@ -71,9 +72,9 @@ bool StateTransfer::PrepareWrite() {
 
 void StateTransfer::CompleteWrite() {
   core_.effects.write.repaired = learner_.TakeRepaired();
-  if (core_.exit_reason) {  // PrepareWrite has decided to install
+  if (core_.exit_reason) {  // PrepareWrite has decided to install.
     install_.AddBase(&core_.effects.write);
-    core_.effects.after_sync.clear();  // they may describe blocks that are never written
+    core_.effects.after_sync.clear();  // These may describe blocks that are never written.
     core_.effects.serve.clear();
   }
 }
