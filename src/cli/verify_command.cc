@@ -8,14 +8,16 @@
 #include <system_error>
 #include <vector>
 
+#include "base/common/return_if_error.h"
 #include "base/system/shown_path.h"
 #include "cli/backup/backup_commands.h"
 #include "cli/commands.h"
-#include "cli/file_kind.h"
+#include "cli/offline/backup_files.h"
 #include "cli/offline/file_source.h"
 #include "cli/offline/verify.h"
 #include "cli/proofs/prove.h"
 #include "config/cluster.h"
+#include "formats/backup/format.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {
@@ -138,6 +140,28 @@ int RunVerify(const VerifyWords& words, const Context& context) {
 }
 
 }  // namespace
+
+Result<FileKind> KindOfFile(const std::string& path) {
+  std::error_code error;
+  if (std::filesystem::is_directory(path + "/ledger", error)) {
+    return FileKind::kDataDirectory;
+  }
+  if (!std::filesystem::is_regular_file(path, error) && !offline::IsPipe(path)) {
+    // A data directory that has lost its ledger still has its identity.
+    return offline::HoldsBackups(path) && !std::filesystem::exists(path + "/identity", error)
+               ? FileKind::kBackup
+               : FileKind::kUnknown;
+  }
+  const Result<std::string> peeked = offline::PeekFile(path);
+  CAIRN_RETURN_IF_ERROR(peeked.status());
+  std::string front = peeked.value();
+  // Skips a byte order mark and indentation. UTF-16 passes too; the proof's reader rejects it.
+  std::erase_if(front, [](unsigned char byte) { return byte <= ' ' || byte > '~'; });
+  return front.starts_with(backup::kMagic)           ? FileKind::kBackup
+         : front.starts_with("c2sp.org/tlog-proof@") ? FileKind::kProof
+         : front.starts_with("cairn-fork@")          ? FileKind::kEvidence
+                                                     : FileKind::kUnknown;
+}
 
 void AddVerify(CLI::App* app, GlobalOptions* global, int* exit_code, const Streams& streams) {
   const auto words = std::make_shared<VerifyWords>();

@@ -1,5 +1,3 @@
-#include "cli/file_kind.h"
-
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -8,6 +6,7 @@
 #include <string>
 
 #include "cli/offline/file_source.h"
+#include "cli/verify_command.h"
 #include "tests/unit/storage/temp_directory.h"
 
 namespace cairn::cli {
