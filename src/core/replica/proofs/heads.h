@@ -12,9 +12,8 @@
 // one head forever. This "kept head" leads verifiers from the old signers to the new ones. It ends
 // at the block of the change, whose hashes no checkpoint drops (core/chain/kept_tiles.h). A node
 // that has lost its disk gets the kept heads from its peers (signer_history.h), and is readmitted
-// only after the head for its new key is kept (members/newcomers.h). If a majority of the keys is
-// lost anyway, the node reports it, and an operator must request a recovery
-// (core/chain/recovery.h).
+// only after the head for its new key is kept (readmission_tracker.h). If a majority of the keys is
+// lost anyway, nodes report it, and an operator must request a recovery (core/chain/recovery.h).
 //
 // M3: a change of voters adds a signer list of version 3. The change is settled when a quorum of
 // the new voters has stored a head that covers the list. A removed voter may have to sign it.
