@@ -3,19 +3,38 @@
 // the file and the chain's members: at startup, on a reload, and when the members change.
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "config/cluster.h"
 #include "core/replica/replica.h"
 #include "net/peers/peer_network.h"
+#include "node/door/http/node_facts.h"
 #include "node/door/native/client_door.h"
 #include "node/durable_state.h"
 #include "node/health/certificate_watch.h"
-#include "node/http.h"
 
 namespace cairn::node {
+
+/// The options and callbacks that a node gets from its process, besides the cluster file.
+struct Surroundings {
+  /// Returns the newest log lines, for the web page. Must be thread-safe.
+  std::function<std::vector<door::LogLine>(std::uint64_t after)> log = [](std::uint64_t) {
+    return std::vector<door::LogLine>();
+  };
+  /// Gets the node's status in each tick, for the fields of log lines.
+  std::function<void(const api::ReplicaStatus&)> changed = [](const api::ReplicaStatus&) {};
+  std::uint16_t dev_port = 0;   ///< The port of `cairn dev`'s web page, or 0.
+  std::string dev_listen = {};  ///< The host that `cairn dev --listen` gives the HTTP ports.
+  /// Set only under `cairn crashtest`: the etcd ports to open besides the cluster file's.
+  std::optional<std::vector<std::uint16_t>> crash_test_ports = std::nullopt;
+  /// The minimum bytes of blocks between checkpoints; 0 means the default.
+  std::uint64_t checkpoint_bytes = 0;
+  std::string archive = {};  ///< The folder for pruned blocks, or empty.
+};
 
 [[nodiscard]] replica::Options ReplicaOptions(const config::Cluster& cluster,
                                               const DurableState& memory,
