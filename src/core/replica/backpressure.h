@@ -1,10 +1,10 @@
 #pragma once
-// Slows the writes when the disk's background work falls behind, so that the node's loop never waits for
-// a flush or a compaction. Heartbeats and promises go on meanwhile.
+// Throttles writes when the disk's background work falls behind, so that the event loop never waits
+// for a flush or a compaction. Heartbeats and promises continue meanwhile.
 //
 //   the state's writer is behind   the node applies no block
-//   too many blocks are unapplied  a leader seals no block, and a follower accepts and fetches none
-//   the ledger's flush is behind   the same
+//   too many blocks are unapplied  a leader seals no block; a follower accepts and fetches none
+//   the ledger's flush is behind   a leader seals no block; a follower accepts and fetches none
 
 #include <utility>
 
@@ -14,14 +14,14 @@ namespace cairn::replica {
 
 class Backpressure {
  public:
-  /// Background work that holds a node up for this long counts as hung.
+  /// A node counts as hung once background work has blocked it for this long.
   static constexpr Micros kHungAfter = 15 * kSecond;
 
   /// `core` is not owned.
   explicit Backpressure(const Core& core) : core_(core), updated_at_(core.now) {}
 
   void SetFlushBehind(bool is_behind) { is_flush_behind_ = is_behind; }
-  /// Measures the wait. Call it whenever the time advances.
+  /// Updates the wait times. Call it whenever the clock advances.
   void Advance() {
     const Micros elapsed = core_.now - std::exchange(updated_at_, core_.now);
     const Slot applied = core_.machine->applied();
@@ -31,11 +31,11 @@ class Backpressure {
     total_wait_ += is_active ? elapsed : 0;
   }
 
-  /// Whether background work holds up blocks. No event marks the end of that, so the driver must poll.
+  /// Whether background work delays blocks. No event signals the end, so the driver must poll.
   [[nodiscard]] bool IsActive() const {
     return is_flush_behind_ || (CountUnapplied() > 0 && core_.machine->MayWait());
   }
-  /// R8: a hung node must not lead, because the others could go on without it.
+  /// R8: a hung node must not lead, because the others could continue without it.
   [[nodiscard]] bool IsHung() const { return current_wait_ >= kHungAfter; }
   [[nodiscard]] Micros current_wait() const { return current_wait_; }
   [[nodiscard]] Micros total_wait() const { return total_wait_; }

@@ -1,16 +1,14 @@
 #pragma once
-// How long a leader gathers requests before it seals the next block. Every block costs each node a
-// sync and some messages, even if it holds few requests.
+// Decides how long a leader collects requests before it seals the next block. Every block costs
+// each node a sync and some messages, even if it holds few requests.
 //
-// Clients that wait for their answers send their next requests together, when a block is decided,
-// but not at the same instant. If the leader sealed at once, each block would hold only the first
-// few of them, again and again. So after a decision the leader waits for a short time, until as many
-// requests are queued as were open at the decision.
+// Clients that wait for their answers send their next requests soon after a block is decided, but
+// not at the same instant. A leader that sealed at once would catch only the first few of them
+// every time. So after a decision it waits briefly, until as many requests are queued as were open
+// at the decision.
 //
-// Where nobody is expected back, requests may still come so often that this short time brings
-// several. Then the leader lets it pass between two blocks.
-//
-// Either wait is tried less and less often while it is in vain.
+// If no client is expected back but the request rate is high, the leader paces instead: it leaves
+// the same short delay between two blocks. Both kinds of wait back off while they are futile.
 
 #include <algorithm>
 #include <cstddef>
@@ -19,10 +17,10 @@
 
 namespace cairn::replica {
 
-/// Something that may be in vain. It is tried less and less often while it is.
+/// Skips exponentially more opportunities to try something while the attempts are futile.
 class Attempts {
  public:
-  /// Call it once at each occasion.
+  /// Call it once per opportunity.
   [[nodiscard]] bool Due() {
     if (skip_ > 0) {
       --skip_;
@@ -39,31 +37,31 @@ class Attempts {
   static constexpr std::size_t kMostMisses = 255;
 
   std::size_t misses_ = 0;
-  std::size_t skip_ = 0;  // occasions
+  std::size_t skip_ = 0;
 };
 
 class BatchDelay {
  public:
-  /// Blocks were decided while `open` requests were open, the decided ones included.
+  /// Records a decision. `open_requests` includes the requests that were just decided.
   void Decided(std::size_t open) {
     if (returns_.Due()) {
       goal_ = std::min(open, kEnough);
       until_ = 0;
     }
   }
-  /// Call it before Holds. A wait begins at the next call after a decision: its answers are out.
+  /// Call it before ShouldWait. The first call after a decision starts the wait, because the
+  /// answers have been sent by then.
   void Advance(Micros now) {
     if (until_ == 0) {
       until_ = now + kLongest;
     }
     now_ = now;
   }
-  /// Whether the leader should wait for more requests.
   [[nodiscard]] bool Holds(std::size_t queued) const {
     return goal_ > 1 ? queued < goal_ && now_ < until_
                      : paces_ && queued < kEnough && now_ < sealed_at_ + kLongest;
   }
-  /// A block is sealed while `queued` requests are in the queue.
+  /// Records that a block is sealed while `queued` requests are in the queue.
   void Seal(std::size_t queued) {
     if (goal_ > 1) {
       returns_.Note(2 * queued < goal_);
@@ -77,7 +75,7 @@ class BatchDelay {
   }
 
  private:
-  /// With this many requests in a block, each one's share of its cost is small enough.
+  /// With this many requests in a block, the cost per request is low enough not to wait for more.
   static constexpr std::size_t kEnough = 64;
   /// Microseconds. A nearby client needs a fraction of this, and a futile wait does little harm.
   static constexpr Micros kLongest = 1'000;
@@ -95,15 +93,15 @@ class BatchDelay {
 
   Micros now_ = 0;
 
-  Attempts returns_;      // waits for clients that come back
-  std::size_t goal_ = 0;  // 0, 1: nobody is expected back
-  Micros until_ = 0;      // 0: the wait for them has not begun
+  Attempts returns_;
+  std::size_t goal_ = 0;  // Requests expected back; 0 and 1 mean no wait.
+  Micros until_ = 0;      // 0 until the wait for returning clients begins.
 
-  Attempts intervals_;  // waits between two blocks
+  Attempts intervals_;
   bool paces_ = false;
   Micros sealed_at_ = 0;
-  bool often_ = false;     // more than three requests in twice the longest wait
-  std::size_t count_ = 0;  // requests in blocks since count_since_
+  bool often_ = false;     // More than 1.5 requests per kMaxDelay.
+  std::size_t count_ = 0;  // Requests sealed since window_start_.
   Micros count_since_ = 0;
 };
 

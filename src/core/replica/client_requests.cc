@@ -12,21 +12,21 @@
 namespace cairn::replica {
 namespace {
 
-// Requests that one tick forwards, or gives up, at most: many requests must not make a turn long.
+// Limits the requests that one tick forwards or expires, to keep turns short.
 constexpr std::size_t kMostATick = 4096;
-// Time between two looks at the leases, and how many leases and keys one look ends.
+// The time between two polls of the leases, and how many leases and keys one poll may expire.
 constexpr Micros kLeaseLook = kSecond / 10;
 constexpr std::size_t kMostEnded = 16'384;
-// The end of a lease scans the state for its keys. As bytes of a block: so a block has 256 at most.
+// A revoke scans the state for the lease's keys. This cost limits a block to 256 revokes.
 constexpr std::size_t kEndLoad = 4096;
-// Each turn looks at all open calls of admins.
+// Every turn polls all open admin calls.
 constexpr std::size_t kMostOfAdmins = 64;
 
 using api::AnswerOf;
 
 }  // namespace
 
-// --- at the node where the client is connected
+// --- at the node to which the client is connected
 
 void ClientRequests::Submit(Token token, Request request) {
   Status status = api::CheckRequest(request);
@@ -57,7 +57,7 @@ void ClientRequests::Manage(Token token, const api::ManageCall& call, const Auth
 
 void ClientRequests::Enqueue(Token token, Status status, WaitingRequest request) {
   if (status.ok()) {
-    // A client that gets this from a removed node tries another one.
+    // A client that gets kUnavailable from a removed node tries another node.
     status = core_.RemovedAt() != 0 ? Status::Unavailable(api::Describe(situation_()))
                                     : CheckRoom(waiting_.load(), request.request.author);
   }
@@ -139,7 +139,7 @@ void ClientRequests::OnForwardAnswer(const ForwardAnswer& forward) {
   }
   const api::Answer& answer = forward.answer;
   if (answer.code == Code::kUnavailable && answer.leader == 0) {
-    Requeue({core_.options.self, forward.token});  // that node surely did not apply it: try again
+    Requeue({core_.options.self, forward.token});  // It was certainly not applied, so retry.
   } else {
     for (const Token repeat : waiting_.RepeatsOf(forward.token)) {
       Settle(repeat, forward.answer);
@@ -170,7 +170,7 @@ NodeId ClientRequests::GiveUpWaiting() {
   std::vector<Token> tokens = waiting_.Overdue(core_.now, removed ? 0 : core_.options.timing.park,
                                                core_.options.timing.expire, kMostATick);
   if (removed && tokens.empty()) {
-    // The answer to this node's own removal would come when nobody talks to it any more.
+    // A removed node would never receive the answer to the call that removed it.
     for (const auto& [token, waiting] : waiting_.all()) {
       if (waiting.manage && tokens.size() < kMostATick) {
         tokens.push_back(token);
@@ -227,12 +227,12 @@ void ClientRequests::Propose(const Origin& origin, const Request& request) {
   if (!core_.leader) {
     Requeue(origin);
   } else if (const Status room = CheckRoom(proposals_.load(), request.author); !room.ok()) {
-    // Reject it instead of handing it back: otherwise all such requests return with the next tick.
+    // Reject rather than requeue, or all such requests would come back with the next tick.
     Reject(origin, room);
   } else if (request.session_base > core_.log().tip()) {
-    // R10: the client was told a slot that this chain has not reached, or that a recovery of the
-    // cluster has lost. With that slot, its session would not count as evicted when it is. The
-    // answer names a slot with which the client may try again.
+    // R10: the client knows a slot that this chain has not reached, or that a recovery of the
+    // cluster has lost. With that slot, the eviction of its session would go undetected. The answer
+    // names a slot with which the client may retry.
     api::Answer answer = AnswerOf(
         Status::Unavailable("the client knows slot " + std::to_string(request.session_base) +
                             " as decided, and the chain of node " +
@@ -248,7 +248,7 @@ void ClientRequests::Propose(const Origin& origin, const Request& request) {
   } else if (!disks_.RoomForWrites() && !MayUseReserve(request)) {
     Reject(origin, FullDisks());
   } else if (!core_.machine->HasRoomFor(request, core_.BlockTime())) {
-    // The block would refuse the request, too: this saves the block.
+    // Applying the request would refuse it too; refusing it here saves a block.
     Reject(origin, Status::Full(api::DescribeOutcome(Code::kFull)));
   } else {
     proposals_.Add(origin, request);
@@ -321,7 +321,8 @@ Status ClientRequests::CheckRoom(const QueueLoad& load, const Author& author) co
 }
 
 bool ClientRequests::MayUseReserve(const Request& request) const {
-  // Half a block can't be read. No block is sealed meanwhile, and the queue is checked again before that.
+  // A partly applied state can't be read, so admit the request for now. No block is sealed during
+  // the pause, and the queue is checked again before sealing.
   return disks_.MayUseReserve() && (core_.machine->paused() || FreesSpace(request, *core_.machine));
 }
 
@@ -345,7 +346,7 @@ void ClientRequests::BeginRound() {
         read.lease->owner == lease->second.owner) {
       renewed_.push_back(read.lease->id);
     } else {
-      read.lease.reset();  // The lease is another client's: the answer names none.
+      read.lease.reset();  // The lease is another client's, so the answer lists no lease.
     }
   }
   lease_times_.Vouch(renewed_);
@@ -356,7 +357,7 @@ void ClientRequests::LookAtLeases() {
     return;
   }
   next_lease_look_ = core_.now + kLeaseLook;
-  // Writes of clients wait behind these. Even a full queue leaves room for some.
+  // Client writes wait behind these revokes, so a long queue lowers the budget, but never to 0.
   const std::size_t most = kMostEnded - std::min(proposals_.queue_size(), kMostEnded - 64);
   const bool may_seal = disks_.RoomForWrites() || disks_.MayUseReserve();
   for (const api::LeaseEnd& end :
@@ -441,7 +442,7 @@ void ClientRequests::ServeAdmins(
     const std::function<std::optional<api::Answer>(const Reads::Pending&)>& pursue) {
   std::erase_if(of_admins_, [&](const Reads::Pending& call) {
     if (core_.now - call.since >= core_.options.timing.expire) {
-      return true;  // the node of its client has given it up
+      return true;  // The client's node has already expired the call.
     }
     std::optional<api::Answer> answer = pursue(call);
     if (answer) {

@@ -11,9 +11,10 @@
 namespace cairn::replica {
 namespace {
 
-/// The notice of a removal counts for this time, unless it is repeated.
+/// A peer's notice that this node was removed expires after this time, unless it is repeated.
 constexpr Micros kToldRemoved = 5 * kSecond;
-/// A leader uses its own clock while it is this close to the quorum's, which heartbeats report with a delay.
+/// A leader uses its own clock while it is this close to the quorum's, which is known only from
+/// delayed heartbeats.
 constexpr Micros kClockTolerance = kSecond;
 
 /// See Contacts::updated.
@@ -73,7 +74,7 @@ Core::Core(Options given, const Recovered& recovered, kv::StateMachine* state, M
   ListContacts();
 }
 
-// --- whom this node talks to
+// --- peers
 
 void Core::SetListed(std::vector<Member> listed) {
   listed_ = std::move(listed);
@@ -148,8 +149,8 @@ bool Core::IsRemovalDone() const {
 }
 
 Slot Core::RemovedAt() const {
-  // A table that lacks this node, or has removed its id, may be one of the past. One that has removed
-  // this incarnation is final.
+  // A table that lacks this node, or has removed its id, may be outdated. Only the removal of this
+  // incarnation is final.
   if (const FormerMember* const removal = members().RemovalOf(options.self, options.incarnation)) {
     return removal->until;
   }
@@ -161,7 +162,7 @@ Slot Core::RemovedAt() const {
   return is_outdated || LeaderHint() != 0 || HasLinkedQuorum() ? 0 : told_removed_;
 }
 
-// --- what this node knows
+// --- the view of the cluster
 
 NodeId Core::LeaderHint() const {
   return leader ? options.self : election.Leader(acceptor.promised(), now);
@@ -195,7 +196,7 @@ Micros Core::BlockTime() const {
 }
 
 std::uint64_t Core::Random(std::uint64_t below) {
-  // SplitMix64 (Steele, Lea, Flood, OOPSLA 2014). Only the seed determines the numbers.
+  // SplitMix64 (Steele, Lea, Flood, OOPSLA 2014).
   random_ += 0x9e3779b97f4a7c15U;
   std::uint64_t z = random_;
   z = (z ^ z >> 30) * 0xbf58476d1ce4e5b9U;

@@ -1,7 +1,7 @@
 #pragma once
-// What the parts of a replica share: the node's identity, its log, the state, the peers that it
-// hears, whether it leads, the time, and what is to be done outside (Effects). The replica owns it;
-// its parts (ClientRequests, Learner, Disks) refer to it.
+// The state that all parts of a replica share: the node's identity, log and state machine, its view
+// of the peers, its role, the clocks, and the pending Effects. Replica owns the Core, and its parts
+// (ClientRequests, Learner, Disks and others) hold references to it.
 
 #include <algorithm>
 #include <optional>
@@ -20,28 +20,29 @@
 
 namespace cairn::replica {
 
-/// Why a replica has stopped. It then sends and does nothing, and the node must restart.
+/// Why a replica has stopped. A stopped replica does nothing more, and the node must restart.
 struct ExitReason {
   enum class Kind {
     /// P4: Effects::write has a new base. The driver commits it before the restart.
     kInstalled,
-    /// P2: this node's digest at `slot` is not the quorum's. The driver moves the state, all else that is
-    /// derived, and then that file to quarantine/. The next run replays, and fetches the agreed file.
-    /// S2 and C3, with `slot` 0: a majority has another answer or digest. There is no file to replace then.
+    /// P2: this node's digest at `slot` differs from the quorum's. The driver quarantines the
+    /// state, all other derived data, and then that checkpoint file. The next run replays and
+    /// fetches the agreed file. S2 and C3: a majority has another answer or digest; `slot` is then
+    /// 0, and no file is replaced.
     kWrongState,
-    /// R7: the data directory is an older copy, as a peer has confirmed on request. The node must begin
-    /// anew as another incarnation.
+    /// R7: a peer has confirmed that the data directory is an old copy. The node must start over as
+    /// a new incarnation.
     kStaleDisk,
   };
   Kind kind = Kind::kInstalled;
   Slot slot = 0;             ///< For kWrongState.
-  std::string message = {};  ///< For kStaleDisk: a sentence for the log.
-  NodeId peer = 0;           ///< For kStaleDisk: the node that has confirmed it.
+  std::string message = {};  ///< For kStaleDisk: the text to log.
+  NodeId peer = 0;           ///< For kStaleDisk: the peer that confirmed it.
 };
 
 struct Core {
-  /// `state` is not owned. Requires: `state` has applied exactly head.decided blocks; `given` and
-  /// `recovered` are as options.h says.
+  /// `state` is not owned. Requires: `state` has applied exactly `recovered.head.decided` blocks,
+  /// and `opts` and `recovered` meet the conditions in options.h.
   Core(Options given, const Recovered& recovered, kv::StateMachine* state, Micros at);
   Core(const Core&) = delete;
   Core& operator=(const Core&) = delete;
@@ -50,28 +51,28 @@ struct Core {
   [[nodiscard]] bool Formed() const { return log().decided() >= 1; }
   /// R7: a cluster forms once. A member that has lost its chain must not begin another one.
   [[nodiscard]] bool MustNotForm() const { return options.was_member && log().tip() == 0; }
-  /// This node has no decided block, but others have some: it must learn, not lead.
+  /// Whether peers have decided blocks and this node has none. It must then catch up, not lead.
   [[nodiscard]] bool BesideACluster() const { return !Formed() && GoalSlot() > 0; }
-  /// The node that leads, as far as this one knows; 0 if none does.
+  /// Returns the leader as far as this node knows, or 0 if there is none.
   [[nodiscard]] NodeId LeaderHint() const;
 
-  /// By the decided blocks; before block 1, the genesis' nodes.
+  /// Returns the members according to the decided blocks, or the genesis nodes before block 1.
   [[nodiscard]] const Members& members() const { return log().members(); }
-  /// This node's incarnation, or the one in which the other node was last heard; 0: never.
+  /// Returns the node's incarnation (for a peer, the last one heard), or 0 if it is unknown.
   [[nodiscard]] Incarnation LifeOf(NodeId node) const {
     return node == options.self ? options.incarnation : election.IncarnationOf(node);
   }
-  /// Whether the node is a voter, in that life.
+  /// Whether the node is a voter in its current incarnation.
   [[nodiscard]] bool Votes(NodeId node) const { return members().Votes(node, LifeOf(node)); }
   [[nodiscard]] bool IsPeer(NodeId node) const {
     return std::ranges::find(election.peers(), node) != election.peers().end();
   }
-  /// Whether the node is this one, or is connected with it.
+  /// Returns true for this node itself and for peers whose link works in both directions.
   [[nodiscard]] bool IsThere(NodeId node) const {
     return node == options.self || election.Linked(node, now);
   }
-  /// Whether `counts(NodeId)` is true for a quorum of the table's voters. It is asked only about those that
-  /// are there in the life that counts, this node included.
+  /// Whether `counts(NodeId)` is true for a quorum of the table's voters. Only connected voters in
+  /// their voting incarnation are considered, this node included.
   template <typename Counts>
   [[nodiscard]] bool HasQuorum(const Members& table, const Counts& counts) const {
     return paxos::HasQuorum(table, [&](const Member& voter) {
@@ -83,49 +84,49 @@ struct Core {
   }
 
   [[nodiscard]] const Contacts& contacts() const { return contacts_; }
-  /// Options::listed, as it was last set.
+  /// Returns the nodes of the cluster file (see Options::listed), as last set.
   [[nodiscard]] const std::vector<Member>& listed() const { return listed_; }
   void SetListed(std::vector<Member> listed);
-  /// Makes the node a guest (contacts.h), for as long as it is heard and ahead.
+  /// Adds a guest (contacts.h), which stays a peer while it is heard and ahead of this node.
   void Welcome(NodeId guest);
-  /// Lets contacts() and the election's peers follow the log. No loop over those may be under way.
+  /// Updates contacts() and election.peers() from the log. Invalidates iterators into both.
   void FollowMembers();
   void NoteRemoved(Slot slot);
-  /// M3: whether this node's own chain has removed it, and the change needs its signature no longer.
+  /// M3: whether this node's chain has removed it, and the change no longer needs its signature.
   [[nodiscard]] bool IsRemovalDone() const;
-  /// See Replica::removed.
+  /// Returns the slot at which the chain or a peer's notice says this node was removed, or 0.
   [[nodiscard]] Slot RemovedAt() const;
 
-  /// The time that a quorum needs to answer, but at least `floor`.
+  /// Returns the round-trip time to a quorum, but at least `floor`.
   [[nodiscard]] Micros AtLeast(Micros floor) const {
     return std::max(floor, election.ToAQuorum(now));
   }
   [[nodiscard]] Micros ElectionTime() const { return AtLeast(options.timing.election / 2) * 2; }
-  /// Returns the latest time of day that the clocks of a quorum of voters have reached, or 0 if too few
-  /// voters were heard.
+  /// Returns the latest wall time that the clocks of a quorum of voters have reached, or 0 if too
+  /// few voters were heard.
   [[nodiscard]] Micros QuorumTime() const;
-  /// R11: the time that a leader gives the next block. It is this node's time of day if that is close to
-  /// QuorumTime, and QuorumTime otherwise. If the chain is already ahead of that, block time runs at half
-  /// speed until the clocks have caught up. It never goes back and never stands still.
+  /// R11: returns the timestamp for the leader's next block: this node's wall time if it is close
+  /// to QuorumWallTime, and QuorumWallTime otherwise. While the chain is ahead of that time, block
+  /// time advances at half speed, so it never goes back and never stands still.
   [[nodiscard]] Micros BlockTime() const;
-  /// A random number less than `below`, or any number if `below` is 0. Only the seed determines it.
+  /// Returns a number less than `below` (any number if that is 0), determined only by the seed.
   std::uint64_t Random(std::uint64_t below);
 
-  /// The greatest slot that any connected peer knows as decided.
+  /// Returns the greatest slot that a connected peer knows as decided.
   [[nodiscard]] Slot GoalSlot() const;
-  /// The greatest base of a connected peer.
+  /// Returns the greatest base slot among the connected peers.
   [[nodiscard]] Slot GreatestBase() const;
-  /// Voters that this node does not hear, or that do not hear it.
+  /// Returns the voters that are not connected.
   [[nodiscard]] std::vector<NodeId> Missing() const;
-  /// Connected voters whose incarnation differs from the one that the chain names (R7).
+  /// Returns the connected voters whose incarnation differs from the one in the chain (R7).
   [[nodiscard]] std::vector<NodeId> Forgetful() const;
 
   /// Sends a message that depends on this turn's write: it leaves after the sync.
   void Send(NodeId to, Message message);
   /// Sends a message that depends only on what is already durable: it leaves before the sync.
   void SendEarly(NodeId to, Message message);
-  /// Sends a message that depends on the ballots and the members, but on no new block. It waits for a sync
-  /// only if they have changed.
+  /// Sends a message that depends on the ballots and the members, but on no new block. It waits for
+  /// the sync only if this turn did more than append blocks.
   void SendPastBlocks(NodeId to, Message message);
   /// Stops the replica. Requires: it has not stopped yet.
   void Exit(ExitReason reason);
@@ -138,12 +139,12 @@ struct Core {
   Effects effects;                             ///< Of the current turn.
   api::Refusal refusal = api::Refusal::kNone;  ///< Why the last message was refused, if it was.
   Micros now;                                  ///< Monotonic.
-  Micros wall = 0;                             ///< The time of day.
+  Micros wall = 0;                             ///< Wall-clock time.
   Micros paced_at = 0;  ///< When the newest block was sealed or adopted; for BlockTime.
   Micros beat_at = 0;   ///< When the last heartbeats were sent; 0: send them at once.
-  Base base;            ///< Of the ledger. The log may still have older blocks in memory.
-  std::optional<ExitReason> exit_reason;  ///< Set by Exit.
-  bool lacks_cluster_key = false;  ///< This node's cluster file has no cluster key, or a wrong one.
+  Base base;            ///< The ledger's base. The in-memory log may still have older blocks.
+  std::optional<ExitReason> exit_reason;
+  bool lacks_cluster_key = false;  ///< The cluster file has no cluster key, or a wrong one.
 
  private:
   void ListContacts();
@@ -152,7 +153,7 @@ struct Core {
   std::vector<Member> listed_;
   std::vector<NodeId> guests_;
   Contacts contacts_;
-  std::uint64_t followed_ = 0;  // Log::changes() of the contacts
+  std::uint64_t followed_ = 0;  // Log::changes() when contacts_ was built.
   Slot told_removed_ = 0;
   Micros told_removed_until_ = 0;
 };

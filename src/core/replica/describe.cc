@@ -1,4 +1,4 @@
-// What a replica tells people about itself.
+// The Replica methods that report its status.
 
 #include <algorithm>
 
@@ -10,8 +10,8 @@
 namespace cairn::replica {
 namespace {
 
-/// If only the leader knows that a vote is decided, the vote is lost with the leader. It is safe once the
-/// voter has stored the decision, as its heartbeat shows, or once a quorum has closed a later change.
+/// A vote that only the leader knows to be decided is lost with the leader. It is safe once the
+/// voter's heartbeat shows the decision, or once a quorum has closed that change or a later one.
 bool HasConfirmedVote(const Core& core, NodeId peer) {
   const paxos::Heartbeat* const last = core.election.Last(peer);
   const Members& table = core.members();
@@ -83,7 +83,7 @@ bool Replica::StuckOnFullDisks() const {
 
 std::uint32_t Replica::AcceptedBy(Slot slot) const {
   std::uint32_t nodes = 0;
-  // R12: these vote on this block.
+  // R12: the members as of the previous slot vote on a block.
   for (const Member& member : core_.log().MembersAt(slot - 1).all) {
     const Incarnation life = member.incarnation != 0 ? member.incarnation : core_.LifeOf(member.id);
     const bool has_it =

@@ -1,5 +1,5 @@
 #pragma once
-// Which nodes' disks are full, and what this node may still write (room.h).
+// Tracks which nodes' disks are full, and decides what this node may still write (disk_space.h).
 
 #include <utility>
 #include <vector>
@@ -15,28 +15,28 @@ class Disks {
   /// `core` is not owned.
   explicit Disks(const Core& core) : core_(core) {}
 
-  /// Sets what this node's disk has room for. False if nothing changed.
+  /// Records the free space of this node's disk. Returns false if it is unchanged.
   bool SetRoom(Room room) { return std::exchange(room_, room) != room; }
   [[nodiscard]] bool HasRoom() const { return room_ == Room::kFree; }
   /// Whether even the reserve is used up.
   [[nodiscard]] bool HasNone() const { return room_ == Room::kNone; }
 
-  /// Whether this node may write a block that is not yet on its disk.
+  /// Whether this node may store a new block, or the given block, which it may have already.
   [[nodiscard]] bool MayTake() const;
   [[nodiscard]] bool MayTake(Slot slot, const Hash& hash) const;
-  /// Whether this node has room, or may use its reserve because too few others have room.
+  /// Whether this node has free space, or may use its reserve because no majority has any.
   [[nodiscard]] bool MayLead() const;
-  /// The same for a linked peer, by its last heartbeat.
+  /// Applies the test of MayLead() to a connected peer's last heartbeat.
   [[nodiscard]] bool MayLead(const paxos::Heartbeat& peer) const {
     return !peer.full || (peer.reserve && !MajorityHasRoom());
   }
-  /// Whether a leader may seal a block that can free space (reserve_use.h), or a record of the cluster.
+  /// Whether a leader may seal requests that free space (reserve_use.h), or cluster records.
   [[nodiscard]] bool MayUseReserve() const;
   [[nodiscard]] bool MajorityHasRoom() const { return IsMajority(false); }
-  /// Whether a majority has room, be it only in its reserves.
+  /// Whether a majority has free space if reserves are counted.
   [[nodiscard]] bool MajorityHasReserve() const { return IsMajority(true); }
   [[nodiscard]] bool RoomForWrites() const;
-  /// Those of this node and the voters whose disks are full, ascending.
+  /// Returns the ids of the full disks among this node and the connected voters, ascending.
   [[nodiscard]] std::vector<NodeId> Full() const;
 
   [[nodiscard]] Backpressure& backpressure() { return backpressure_; }
@@ -44,7 +44,7 @@ class Disks {
 
  private:
   [[nodiscard]] bool IsMajority(bool with_reserves) const;
-  /// Requires: the node is this one, or is linked.
+  /// Requires: the node is connected.
   [[nodiscard]] bool HasSpace(NodeId node, bool with_reserve) const;
   /// Whether the next list of signers needs the signature of a node whose disk is full.
   [[nodiscard]] bool NeedsFullSigners() const;

@@ -1,4 +1,4 @@
-// Which message goes to which handler.
+// Routes each peer message to its handler.
 
 #include <variant>
 
@@ -7,7 +7,7 @@
 namespace cairn::replica {
 namespace {
 
-/// One handler for each type of message: a type without a handler does not compile.
+/// Combines one handler per message type, so that a missing handler is a compile error.
 template <typename... Functions>
 struct Overloaded : Functions... {
   using Functions::operator()...;

@@ -7,7 +7,7 @@
 namespace cairn::replica {
 namespace {
 
-/// How long writes wait for a successor. It is longer if the nodes are far apart.
+/// How long writes wait for a successor, unless the round trips take longer.
 constexpr Micros kHandoverTime = 500'000;
 /// Round trips of a handover: the last block, TakeOver, and the election.
 constexpr Micros kHandoverTrips = 3;
@@ -30,7 +30,7 @@ std::optional<api::Answer> Handover::Pursue(NodeId node, Micros since) {
     if (leaving_) {
       return refuse(Status::Unavailable(name + " is stopping"));
     }
-    // Also during a handover, or two admins could pass the office back and forth for ever.
+    // Answer even during a handover, or two admins could pass leadership back and forth forever.
     return api::Answer{Code::kOk, {}, core_.log().decided(), name + " leads", 0};
   }
   if (failed_ == node && failed_at_ > since) {

@@ -1,13 +1,13 @@
 #pragma once
-// A leader gives its office to another voter. It seals no more blocks, waits until its tip is decided
-// and that voter has it, and sends TakeOver; the voter then stands for election. Agreement does not
-// rest on any of this, because it tolerates any candidate at any time. If nobody has taken over after
-// half a second, the leader goes on.
+// Transfers leadership to another voter. The leader stops sealing, waits until its tip is decided
+// and the voter has it, and sends TakeOver, upon which the voter starts an election. Safety does
+// not depend on this, because Paxos tolerates any candidate at any time. If no node has taken over
+// after half a second (longer on slow links), the leader resumes.
 //
-// A node that is about to stop chooses its successor by itself. If no voter is fit, or the
-// chosen one fails, it resigns, and the others elect a leader without waiting for its silence.
+// A leader that is shutting down chooses its own successor. If no voter is eligible or the transfer
+// fails, it resigns, so that the others elect a leader without waiting for a timeout.
 //
-// This class decides; the replica seals, stands and steps down.
+// This class only decides; Replica seals, campaigns and steps down.
 
 #include <optional>
 
@@ -24,36 +24,37 @@ class Handover {
   Handover(Core& core, const Disks& disks, const StuckLinks& links)
       : core_(core), disks_(disks), links_(links) {}
 
-  /// Works towards "`node` leads", for a call that came at `since`. Returns the answer once there is
-  /// one. Requires: this node leads.
+  /// Starts or continues a transfer to `node` for an admin call. Returns the call's answer, or
+  /// nullopt while it must wait. Requires: this node leads.
   [[nodiscard]] std::optional<api::Answer> Pursue(NodeId node, Micros since);
-  /// The same for "another voter leads". It answers only if that has failed.
+  /// Like TransferTo, but chooses the successor, and returns an answer only on failure.
   [[nodiscard]] std::optional<api::Answer> PursueAny(Micros since);
-  /// This node is about to stop.
+  /// Records that this node is shutting down.
   void Leave() { leaving_ = true; }
-  /// Takes the next step. True if this node must resign now. Requires: it leads.
+  /// Advances the transfer. Returns true if this node must resign now. Requires: this node leads.
   [[nodiscard]] bool Run();
   void OnStopLeading() { attempt_.reset(); }
 
-  /// Whether the leader seals nothing, because it hands over.
+  /// Whether a transfer is in progress, during which the leader seals nothing.
   [[nodiscard]] bool active() const { return attempt_.has_value(); }
   [[nodiscard]] bool leaving() const { return leaving_; }
-  /// Whether the voters that stay are a quorum without this node.
+  /// Whether the other eligible voters form a quorum without this node.
   [[nodiscard]] bool OthersCanGoOn() const;
 
  private:
   struct Attempt {
-    NodeId to = 0;  // 0: not chosen yet
+    NodeId to = 0;  // 0 until a successor is chosen.
     Micros until = 0;
-    Micros tell_at = 0;  // the next TakeOver
+    Micros tell_at = 0;
   };
 
   void Begin(NodeId to);
-  /// Whether the node has a link that carries blocks, a vote and free space, and does not stop.
+  /// Returns kUnavailable unless the node has a working link, a vote and free space, and is not
+  /// shutting down.
   [[nodiscard]] Status CheckFit(NodeId node) const;
-  /// The slot up to which the node surely has this leader's log.
+  /// Returns the slot up to which the node is known to have this leader's log.
   [[nodiscard]] Slot Reached(NodeId node) const;
-  /// The fit node that has most of the log; 0 if there is none.
+  /// Returns the eligible node with the most of the log, or 0 if none is nearly caught up.
   [[nodiscard]] NodeId Successor() const;
 
   Core& core_;
@@ -61,7 +62,7 @@ class Handover {
   const StuckLinks& links_;
   std::optional<Attempt> attempt_;
   bool leaving_ = false;
-  NodeId failed_ = 0;  // the last node that did not take over,
+  NodeId failed_ = 0;  // The last node that failed to take over.
   Micros failed_at_ = 0;
 };
 

@@ -1,9 +1,9 @@
 #pragma once
-// Which of two connections carries a message to a peer. A block of a megabyte takes a tenth of a
-// second on a link of 12 MB/s, and everything behind it waits that long. So blocks have a
-// connection of their own, and the messages that keep a leader in office (heartbeats, phase 1,
-// votes, probes) use the other one. The two are not ordered against each other, which agreement
-// must tolerate on any network. A leader's blocks stay in order among themselves.
+// Assigns each message to one of the two connections (lanes) to a peer. A 1 MB block takes a tenth
+// of a second at 12 MB/s and delays everything behind it. So blocks have their own lane, and the
+// messages that maintain leadership (heartbeats, phase 1, votes, probes) use the other. The lanes
+// are not ordered relative to each other, which Paxos must tolerate on any network. A leader's
+// blocks stay in order among themselves.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,7 +17,7 @@ namespace cairn::replica {
 
 enum class Lane : std::uint8_t { kQuick, kLarge };
 
-/// Approximate bytes that the message adds to a frame.
+/// Returns the approximate number of bytes that the message adds to a frame.
 [[nodiscard]] inline std::size_t SizeOf(const Message& message) {
   return std::visit(
       [](const auto& verb) -> std::size_t {
@@ -66,7 +66,7 @@ enum class Lane : std::uint8_t { kQuick, kLarge };
   return of_the_log || SizeOf(message) > kLargeMessageBytes ? Lane::kLarge : Lane::kQuick;
 }
 
-/// Whether the message carries so much of a leader's log that the network must track it (resends.h).
+/// Whether the message has enough block data for the network to track it (resend_limiter.h).
 [[nodiscard]] inline bool HasLargeBlocks(const Message& message) {
   return (std::holds_alternative<paxos::Accept>(message) ||
           std::holds_alternative<paxos::AcceptSync>(message)) &&

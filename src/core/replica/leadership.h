@@ -1,5 +1,5 @@
 #pragma once
-// How a node became leader: facts for reports to people.
+// Describes the election that this node last won. It is used only for reporting.
 
 #include <vector>
 
@@ -8,9 +8,9 @@
 namespace cairn::replica {
 
 struct Leadership {
-  Ballot ballot;                 ///< None: this node has not led in this life.
+  Ballot ballot;                 ///< None if this process run has never led.
   std::vector<NodeId> promised;  ///< The nodes that promised, this one included; ascending.
-  NodeId adopted_from = 0;       ///< The node whose log it adopted (R3); may be itself.
+  NodeId adopted_from = 0;       ///< The node whose log was adopted (R3); may be this node.
   Slot decided = 0;              ///< The decided slot of that log, as known then.
   Slot tip = 0;                  ///< The newest slot of that log.
 };

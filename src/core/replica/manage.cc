@@ -1,5 +1,4 @@
-// What a leader does for the calls of admins (api/manage.h), and the replica's part in handing over
-// (handover.h).
+// The Replica methods that execute admin calls (api/manage.h) and transfer leadership (handover.h).
 
 #include <algorithm>
 #include <utility>
@@ -80,7 +79,7 @@ std::optional<api::Answer> Replica::PursueRetention(const Reads::Pending& call) 
     return std::nullopt;
   }
   if (!disks_.MayUseReserve()) {
-    // A leader whose disk alone is full steps down, and the call goes to the next one.
+    // If a majority has space, this leader steps down, and the call goes to the next leader.
     return disks_.MajorityHasReserve()
                ? std::nullopt
                : std::optional(api::AnswerOf(Status::Full(api::Describe(Assess().full))));
@@ -98,7 +97,8 @@ std::optional<api::Answer> Replica::PursueMembers(const Reads::Pending& call) {
   if (step.hands_over) {
     return handover_.PursueAny(call.since);
   }
-  // A removal does not wait for a handover, or two nodes that are both to go could pass the office back and forth.
+  // A removal does not wait for a handover, or two nodes that are both being removed could pass
+  // leadership back and forth.
   const bool removes = call.manage->kind == api::ManageCall::Kind::kRemove;
   if (!step.record || (handover_.active() && (!removes || handover_.leaving()))) {
     return step.answer;
@@ -135,7 +135,7 @@ void Replica::RunHandover() {
 }
 
 void Replica::OnTakeOver(NodeId from, Incarnation incarnation, const paxos::TakeOver& offer) {
-  // A longer log shows that the leader has gone on since.
+  // A longer log shows that the leader has resumed since it sent the offer.
   const bool is_current = offer.ballot == core_.acceptor.promised() && offer.ballot.node == from &&
                           offer.ballot.incarnation == incarnation && offer.tip == core_.log().tip();
   if (!is_current) {

@@ -1,5 +1,5 @@
 #pragma once
-// What a replica gets at construction: its identity, its limits, and what its ledger remembers.
+// The inputs to a replica's constructor: its identity, its limits, and its recovered durable state.
 
 #include <set>
 #include <string>
@@ -18,61 +18,61 @@ namespace cairn::replica {
 struct Options {
   NodeId self = 0;
   Incarnation incarnation = 0;
-  std::vector<NodeId> nodes;  ///< Those of the genesis block. This node need not be one of them.
-  /// Ids and addresses by this node's cluster file, ascending. A leader makes the first table of them.
+  std::vector<NodeId> nodes;  ///< The nodes of the genesis block, which need not include this node.
+  /// The nodes of the cluster file, by ascending id. A leader builds the first table from them.
   std::vector<Member> listed = {};
   paxos::Timing timing;
   std::uint64_t seed = 0;  ///< For the jitter of elections.
-  std::uint64_t life = 0;  ///< Names this life of the process; not 0.
-  std::size_t max_slots_in_flight =
-      0;  ///< See base/common/limits.h for this and the next ones: not 0.
+  std::uint64_t life = 0;  ///< Identifies this process run; not 0.
+  /// See base/common/limits.h for the next five limits. None may be 0.
+  std::size_t max_slots_in_flight = 0;
   std::size_t max_block_requests = 0;
   std::size_t max_block_bytes = 0;
   std::size_t recent_blocks = 0;
   std::size_t catch_up_blocks = 0;
-  /// This node's directory belonged to a formed cluster, or is to join one: whatever it has lost
-  /// since, it never takes part in forming another one.
+  /// This directory belonged to a formed cluster or is to join one, so the node never helps to form
+  /// another cluster, whatever it has lost since.
   bool was_member = false;
-  bool joins = false;  ///< It has just found that cluster. Only its status says so.
-  SignerKey key = {};  ///< With which this incarnation signs heads; zeros: none.
-  ClusterVersion speaks = kNewestVersion;  ///< The greatest cluster version that this node runs.
-  ClusterVersion floor =
-      kFloorVersion;  ///< Only tests lower it, to make the chains of older releases.
-  /// Keys that a turn deletes before it pauses (core/kv/key_budget.h); not 0.
+  bool joins = false;  ///< The node has just found that cluster. Affects only its status.
+  SignerKey key = {};  ///< This incarnation's key for signing heads; zeros if none.
+  ClusterVersion speaks = kNewestVersion;  ///< The newest cluster version this node can run.
+  /// The minimum cluster version. Only tests lower it, to create the chains of older releases.
+  ClusterVersion floor = kFloorVersion;
+  /// Applying pauses after a turn has deleted this many keys (core/kv/key_budget.h); not 0.
   std::size_t keys_a_turn = 2048;
-  /// A follower takes no further blocks while more bytes than this wait to be applied.
+  /// A follower accepts no further blocks while more bytes than this wait to be applied.
   std::size_t max_unapplied_bytes = std::size_t{16} << 20;
-  /// Under the policy "compacted" a checkpoint is due after so many bytes of blocks, or after twice the
-  /// size of the last checkpoint if that is more.
+  /// Under the policy "compacted", a checkpoint is due after this many bytes of blocks, or after
+  /// twice the size of the last checkpoint if that is more.
   std::uint64_t checkpoint_bytes = std::uint64_t{64} << 20;
-  Micros base_patience = 3600 * kSecond;  ///< How long P3 waits for members and backups at most.
-  Micros comparison_interval = 600 * kSecond;  ///< The least time between two regular rounds (C2).
+  Micros base_patience = 3600 * kSecond;       ///< P3: the longest wait for members and backups.
+  Micros comparison_interval = 600 * kSecond;  ///< C2: the minimum time between regular rounds.
 };
-/// Options with default limits. `seed` must be random; it also names this life.
+/// Returns options with the default limits. `seed` must be random; it also becomes the run id.
 [[nodiscard]] Options DefaultOptions(NodeId self, Incarnation incarnation,
                                      std::vector<NodeId> nodes, std::uint64_t seed);
 
-/// What is known of signed heads (heads.h).
+/// The recovered state of signed heads (heads.h).
 struct KnownHeads {
-  std::string origin = {};             ///< The cluster key; empty: the chain names no signers yet.
-  std::vector<SignerList> lists = {};  ///< After each kIdentify request that is applied.
-  std::vector<std::string> kept = {};  ///< The notes of the kept heads, the smallest first.
-  std::set<Slot> complete = {};  ///< The slots of recoveries that name all, and of the first list.
-  Slot renewed = 0;  ///< The slot of the last renewal (core/chain/recovery.h); 0: there is none.
-  Slot missing = 0;  ///< A block that names signers and can't be read; then no list is known.
+  std::string origin = {};             ///< The cluster key; empty until the chain names signers.
+  std::vector<SignerList> lists = {};  ///< The list after each applied kIdentify request.
+  std::vector<std::string> kept = {};  ///< The notes of the kept heads, smallest first.
+  std::set<Slot> complete = {};        ///< The first list, and recoveries that name all nodes.
+  Slot renewed = 0;                    ///< The last renewal (core/chain/recovery.h); 0 if none.
+  Slot missing = 0;  ///< An unreadable block that names signers; if set, no list is known.
 };
 
-/// What the ledger remembers.
+/// The durable state that a node reads at startup.
 struct Recovered {
   LedgerHead head;
   std::vector<BlockPtr> blocks;  ///< From at most head.decided to the tip.
   std::vector<Hole> holes;       ///< Ascending, without overlaps, up to head.decided.
-  std::uint64_t commits = 0;     ///< Of the ledger, over all lives of the directory.
+  std::uint64_t commits = 0;     ///< Ledger commits over all process runs on this directory.
   KnownHeads heads = {};
   Hash era = {};                     ///< See era.h.
   Base base = {};                    ///< No block and no hole is below it.
   std::vector<HeldFile> files = {};  ///< The file of the base, and those above it.
-  /// About the bytes of the ledger's blocks. They count towards the next checkpoint.
+  /// The approximate size of the ledger's blocks, which counts towards the next checkpoint.
   std::uint64_t block_bytes = 0;
 };
 

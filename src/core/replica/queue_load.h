@@ -1,6 +1,6 @@
 #pragma once
-// How much waits in a queue: in all, and for each author. A queue is bounded, and one author may fill a
-// kAuthorPart-th of it (base/common/limits.h).
+// Counts the requests and bytes in a bounded queue, in total and per author. One author may fill
+// only 1 / kAuthorPart of the queue (base/common/limits.h).
 
 #include <cstddef>
 #include <map>
@@ -12,13 +12,12 @@ namespace cairn::replica {
 class QueueLoad {
  public:
   void Add(const Author& author, std::size_t bytes);
-  /// Requires: it was added.
+  /// Requires: a matching Add.
   void Remove(const Author& author, std::size_t bytes);
   void Clear() { *this = {}; }
 
   [[nodiscard]] std::size_t bytes() const { return all_.bytes; }
   [[nodiscard]] bool IsFull() const { return !all_.Fits(1); }
-  /// Whether the queue takes another request of this author.
   [[nodiscard]] bool HasRoomFor(const Author& author) const;
 
  private:
@@ -26,12 +25,12 @@ class QueueLoad {
     std::size_t requests = 0;
     std::size_t bytes = 0;
 
-    /// Whether another request fits into this part of a queue.
+    /// Whether this load is below the queue's limits divided by `divisor`.
     [[nodiscard]] bool Fits(std::size_t part) const;
   };
 
   Load all_;
-  std::map<Author, Load> of_authors_;  // none is empty
+  std::map<Author, Load> of_authors_;  // Has no empty entries.
 };
 
 }  // namespace cairn::replica

@@ -1,7 +1,7 @@
 #pragma once
-// When a leader or follower says the same again. The first message may have been lost with its
-// connection. If it is only late, repeated ones delay each other: on a lossy network each of them may
-// hold up those behind it. So the pause doubles as long as nothing changes.
+// Times the retransmission of a leader's or follower's log position. The first message may have
+// been lost with its connection. If it is only late, retransmissions delay each other on a lossy
+// network, so the interval doubles for as long as the position stays the same.
 
 #include <algorithm>
 
@@ -12,7 +12,7 @@ namespace cairn::replica {
 
 class Repetition {
  public:
-  /// What is said: how far a log reaches, or matches that of the ballot's leader.
+  /// How far a log reaches, or how far it matches the log of the ballot's leader.
   struct Word {
     Ballot ballot;
     Slot slot = 0;
@@ -20,7 +20,6 @@ class Repetition {
     friend bool operator==(const Word&, const Word&) = default;
   };
 
-  /// `least`: the shortest pause.
   [[nodiscard]] bool IsDue(const Word& word, Micros least, Micros now) const {
     return said_at_ == 0 || now >= said_at_ + Pause(word, least);
   }
@@ -39,7 +38,7 @@ class Repetition {
 
   Word word_;
   Micros said_at_ = 0;
-  Micros pause_ = 0;  // if the word stays the same
+  Micros pause_ = 0;  // Applies while the position is unchanged.
 };
 
 }  // namespace cairn::replica

@@ -1,10 +1,10 @@
 #pragma once
-// Decides when a leader answers a Behind. A follower drops every block after a lost one, and asks again for
-// each of them. If every Behind got all missing blocks, the copies would fill the queue of a narrow link,
-// which then drops new blocks, and the loss would repeat for ever.
+// Decides when a leader answers a follower's Behind message. A follower drops every block after a
+// lost one, and sends a Behind for each. If every Behind were answered with all missing blocks, the
+// copies would fill a slow link's queue, which would drop new blocks, and so on forever.
 //
-// So while large blocks are in transit to a follower, the leader defers its Behind, and sends it no further
-// block. It ignores a repetition of the Behind that those blocks answer.
+// So while large blocks are in transit to a follower, the leader defers its Behind and sends it no
+// further block. It ignores a repetition of the Behind that those blocks answer.
 
 #include <algorithm>
 #include <array>
@@ -52,7 +52,7 @@ class Resends {
   }
 
  private:
-  /// Whether the follower's log is in the leader's ballot, and the last slot that it need not be sent.
+  /// Whether the follower's log is in the leader's ballot, and the last slot that it already has.
   using Position = std::pair<bool, Slot>;
   struct Follower {
     bool is_in_transit = false;

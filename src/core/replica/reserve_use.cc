@@ -12,7 +12,7 @@
 namespace cairn::replica {
 namespace {
 
-/// Bounds the search for the first key of a range. A range that begins with more erased keys counts as used.
+/// Bounds the search for a range's first key. A range with more tombstones counts as non-empty.
 constexpr std::size_t kMostErasedKeys = 1024;
 /// A larger transaction could take more space than it frees.
 constexpr std::size_t kMaxFreeingBytes = std::size_t{64} << 10;
@@ -32,8 +32,8 @@ bool HasAnyKey(const kv::Store& store, const api::KeySpan& keys) {
   return found;
 }
 
-/// Returns true if the branch that would run now deletes a key. Comparisons of ranges are too costly to
-/// evaluate here, so a transaction that has one does not count.
+/// Returns true if the branch that would run now deletes a key. Range comparisons are too costly to
+/// evaluate here, so a transaction with one does not count.
 bool WouldDelete(const api::Transaction& transaction, const kv::Store& store) {
   bool holds = true;
   for (const api::Compare& compare : transaction.compares) {

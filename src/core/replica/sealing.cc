@@ -1,5 +1,5 @@
-// Sealing the leader's blocks, telling what is decided, confirming reads by a quorum (R9), and applying
-// decided blocks.
+// The Replica methods that seal blocks, announce decisions, confirm reads by a quorum (R9), and
+// apply decided blocks.
 
 #include <utility>
 
@@ -21,7 +21,7 @@ BlockPtr Replica::Seal(std::vector<Request> requests) {
 
 bool Replica::MaySeal() const {
   const paxos::Log& log = core_.log();
-  // During a commit, requests collect for one larger block: it could not be decided any sooner.
+  // During a commit, requests collect for one larger block, which could not be decided any sooner.
   return core_.leader && !writing_since_ && !handover_.active() && !changes_.HoldsBlocks() &&
          core_.Formed() && requests_.queued() && disks_.MayLead() &&
          log.tip() - log.decided() < core_.options.max_slots_in_flight &&
@@ -40,11 +40,11 @@ void Replica::SealBlocks() {
     return;  // another node will lead in a moment
   }
   const paxos::Log& log = core_.log();
-  std::size_t bytes = 0;  // a turn must hash, send and write each of them
+  std::size_t bytes = 0;  // Limited, because this turn must hash, send and write all of them.
   while (MaySeal() && !requests_.IsBatching() && bytes < core_.options.max_block_bytes) {
     std::vector<Request> batch = requests_.TakeBatch(log.tip() + 1);
     if (batch.empty()) {
-      return;  // refusing them was the work of a block
+      return;  // Denying the whole batch took as much work as sealing a block.
     }
     core_.acceptor.Extend(Seal(std::move(batch)));
     SpreadBlocks();
@@ -70,7 +70,7 @@ void Replica::TellWatched() {
   }
   told_decided_ = log.decided();
   paxos::Heartbeat beat = Beat();
-  beat.behind_blocks = true;  // the follower must have them before
+  beat.behind_blocks = true;  // The follower must receive the blocks first.
   for (const NodeId node : core_.election.peers()) {
     if (IsWatched(node) && core_.election.Heard(node, core_.now)) {
       core_.SendEarly(node, beat);
@@ -85,7 +85,7 @@ void Replica::ApplyDecided(Effects* effects) {
   std::size_t requests = 0;
   std::size_t bytes = 0;
   kv::KeyBudget keys(core_.options.keys_a_turn);
-  // What has waited for a block gets its turn before the next one can pause.
+  // Stop after finishing a paused block, so that waiting reads run before the next block can pause.
   const Slot last = core_.machine->paused() ? core_.machine->applied() + 1 : LastToApply();
   while (core_.machine->applied() < last && requests < kRequestsATurn && bytes < kBytesATurn &&
          !keys.IsSpent() && !core_.machine->MayWait() && !comparison_.IsDue()) {
@@ -119,7 +119,7 @@ void Replica::StartProbe() {
   requests_.BeginRound();
   const std::uint64_t number = core_.leader->StartProbe();
   SpreadProbe();
-  // Alone, this node is a quorum.
+  // A single voter is its own quorum.
   if (core_.leader->OnProbeAck(core_.options.self, core_.options.incarnation, number,
                                core_.log())) {
     reads.EndRound();

@@ -12,7 +12,7 @@ namespace {
 constexpr std::size_t kKeptSeconds = 64;
 /// A leader starts rounds at most this often.
 constexpr Micros kMinRoundInterval = kSecond / 4;
-/// Regular rounds take at most a sixteenth of the time, so on average they read as slowly as the scrub.
+/// Regular rounds take at most 1/16 of the time, so on average they read as slowly as the scrub.
 constexpr Micros kRestPerHashTime = 15;
 constexpr unsigned kMaxRoundBackoffs = 5;
 constexpr Micros kVerdictTimeout = kSecond;
@@ -46,7 +46,7 @@ void StateComparison::OnApplied(const Block& block, std::span<const kv::Outcome>
         kv::DigestOutcomes(newest.digest.value, outcomes, core_.machine->last_effects());
     newest = {block.slot(), {TagOfBlock(block.hash), value}};
   } else if (hashing_ || hashed_.state.slot != 0) {
-    // This node has started within that second, so only a further round can cover the block.
+    // This node started within that second, so only another round can cover the block.
     Request();
   }
 }
@@ -130,7 +130,7 @@ paxos::StateDigests StateComparison::Beat() {
     }
   }
 
-  // Under load, the slot of a round lies ahead, so that the peers learn of it before they apply it.
+  // Under load, choose a future slot, so that the peers learn of the round before applying it.
   const Slot tip = core_.log().tip();
   const Slot growth = tip - std::min(tip, std::exchange(beat_tip_, tip));
   const bool is_hashing = hashing_ || AnyPeerHas(&paxos::StateDigests::is_hashing);
@@ -154,7 +154,7 @@ bool StateComparison::WantsRound() const {
   const Micros rest = std::max(core_.options.comparison_interval, kRestPerHashTime * hash_time_);
   const bool hears_differing_peer = std::ranges::any_of(
       differences_, [this](const auto& each) { return DigestsOf(each.first) != nullptr; });
-  // A node that catches up will reach the slot of the present round.
+  // A node that is catching up will still reach the slot of the current round.
   const bool is_catching_up = awaits_slot_ && round_slot_ <= core_.GoalSlot();
   return core_.now >= retry_at_ && !is_catching_up &&
          (confirmed_request_ < requested_ || core_.now >= confirmed_at_ + rest ||

@@ -18,7 +18,7 @@ bool HasNode(std::uint32_t mask, NodeId node) { return (mask >> node & 1U) != 0;
 void StuckLinks::OnMessage(const Inbound& inbound) {
   Incoming& in = incoming_.at(inbound.from);
   if (in.is_stuck == in.is_told && SizeOf(inbound.message) > kLargeMessageBytes) {
-    in = {};  // A peer that reminds this node stops only when it has been told.
+    in = {};  // Only once the state was reported: until then the peer keeps sending reminders.
   }
   const auto* const beat = std::get_if<paxos::Heartbeat>(&inbound.message);
   if (beat == nullptr || beat->behind_blocks) {
@@ -48,7 +48,7 @@ void StuckLinks::Tick(const Arrivals& arrivals) {
   const paxos::Timing& timing = core_.options.timing;
   const Micros now = core_.now;
   const Micros before = std::exchange(ticked_at_, now);
-  // The time in which this node itself was held up does not count.
+  // Time during which this node itself was stalled does not count.
   const Micros step = std::min(now - before, timing.silence);
   const std::tuple position(core_.acceptor.accepted(), core_.acceptor.matched(),
                             core_.log().decided());
@@ -131,7 +131,7 @@ bool StuckLinks::MustGiveWay() const {
 api::StuckLinks StuckLinks::Report() const {
   api::StuckLinks links{.node = core_.options.self};
   for (const NodeId peer : core_.election.peers()) {
-    // A stuck link also delays heartbeats for seconds, whenever a medium-sized message precedes them.
+    // A stuck link also delays heartbeats for seconds whenever a medium message precedes them.
     if (core_.now - core_.election.HeardAt(peer) > core_.options.timing.patience) {
       continue;
     }

@@ -1,15 +1,14 @@
 #pragma once
-// Finds the links that carry heartbeats but no blocks, as links with a wrong MTU do (R8).
+// Detects links that carry heartbeats but no blocks, such as links with a wrong MTU (R8).
 //
-// A node suspects a link if the peer has blocks that the node lacks, and neither its log nor a slow message
-// makes progress; or if the peer has never answered a forwarded request. The node then asks the peer for a
-// test: a heartbeat that is padded to a large message. A test needs no disk space and no vote, so only the
-// network can fail it. If several tests in a row are lost, the link is stuck in that direction, and the
-// node's heartbeats report that until a large message arrives.
+// A node suspects a link if the peer has blocks that the node lacks and neither its log nor a slow
+// message makes progress, or if the peer never answered a forwarded request. The node then asks the
+// peer for a test: a heartbeat padded to a large message. A test needs no disk space and no vote,
+// so only the network can fail it. After several lost tests in a row, the link is stuck in that
+// direction, and the node's heartbeats report so until a large message arrives.
 //
-// Both ends remember a stuck link, and each reminds the other after a restart.
-//
-// This class only keeps the records; the replica acts.
+// Both ends remember a stuck link, and each reminds the other after a restart. This class only
+// keeps the records; Replica acts on them.
 
 #include <array>
 #include <cstdint>
@@ -38,19 +37,19 @@ class StuckLinks {
 
   /// Whether node `to` has reported that large messages of node `from` do not arrive.
   [[nodiscard]] bool IsStuck(NodeId from, NodeId to) const;
-  /// Whether this node is linked with a quorum that its blocks can reach.
+  /// Whether this node is connected to a quorum that its blocks can reach.
   [[nodiscard]] bool ReachesQuorum() const;
-  /// Whether stuck links keep this node's blocks from a quorum, or the leader's blocks from this node.
+  /// Whether stuck links keep this node's blocks from a quorum, or the leader's from this node.
   [[nodiscard]] bool IsCutOff() const;
-  /// Whether a leader's blocks reach no quorum, while the other voters could go on without it.
+  /// Whether this leader's blocks reach no quorum, while the other voters could do without it.
   [[nodiscard]] bool MustGiveWay() const;
-  /// The stuck links of this node. A peer that has been down for a while is left out.
+  /// Returns this node's stuck links, except those to peers that have been down for a while.
   [[nodiscard]] api::StuckLinks Report() const;
 
  private:
   /// The direction from a peer to this node.
   struct Incoming {
-    Micros waited = 0;  // without progress, while the peer was able to send
+    Micros waited = 0;  // Time without progress while the peer was able to send.
     std::uint64_t wanted_test = 0;
     bool is_suspected = false;
     bool is_stuck = false;
@@ -59,7 +58,7 @@ class StuckLinks {
   /// The direction from this node to a peer.
   struct Outgoing {
     std::uint64_t sent_test = 0;
-    std::optional<std::uint64_t> reported_by;  // the peer's process run that has found it stuck
+    std::optional<std::uint64_t> reported_by;  // The id of the peer's run that found it stuck.
   };
 
   /// Whether the sender of the heartbeat has blocks that this node should get.
@@ -67,7 +66,7 @@ class StuckLinks {
 
   const Core& core_;
   Micros ticked_at_;
-  std::tuple<Ballot, Slot, Slot> position_;  // of the log at the last tick
+  std::tuple<Ballot, Slot, Slot> position_;  // The log position at the last tick.
   std::array<Incoming, kMaxNodes + 1> incoming_ = {};
   std::array<Outgoing, kMaxNodes + 1> outgoing_ = {};
 };

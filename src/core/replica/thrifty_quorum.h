@@ -1,11 +1,10 @@
 #pragma once
-// Which followers a leader asks at once. A quorum's answers are enough, and on a busy machine every
-// further request delays the answers that count. So the leader first asks the followers that lately
-// answered first, and a moment later the others, with everything that has collected for them. This
-// does not affect safety: to the others the network only seems slower.
+// Chooses the followers to which a leader sends a request immediately. A quorum's answers suffice,
+// and on a busy machine every further request delays them. So the leader first asks the followers
+// that recently answered fastest, and sends the others what has accumulated a moment later. Safety
+// is unaffected: to the other followers, the network only seems slower.
 //
-// At every tick the leader begins anew with all followers, so that it waits no longer than that for
-// a follower that has become slow or is gone.
+// The leader resets the choice at every tick, so a slow or failed follower costs at most one tick.
 
 #include <algorithm>
 #include <cstddef>
@@ -17,12 +16,12 @@ namespace cairn::replica {
 
 class ThriftyQuorum {
  public:
-  /// Begins anew: all nodes are asked until `enough` of them have answered.
+  /// Starts over: all nodes are asked until `needed` of them have answered.
   void Begin(std::size_t enough) {
     enough_ = enough;
     first_.clear();
   }
-  /// The node has answered a request that is still open.
+  /// Records that the node has answered a request that is still open.
   void Answered(NodeId node) {
     if (first_.size() < enough_ && !AmongFirst(node)) {
       first_.push_back(node);

@@ -11,7 +11,7 @@
 namespace cairn::replica {
 namespace {
 
-/// The version to which the block raises the cluster; 0 if it has no kVersion.
+/// Returns the version to which the block raises the cluster, or 0 if it has no kVersion.
 ClusterVersion RaisedBy(const Block& block) {
   ClusterVersion version = 0;
   for (const Request& request : block.requests) {
@@ -20,7 +20,7 @@ ClusterVersion RaisedBy(const Block& block) {
   return version;
 }
 
-/// 0 if the node is not linked.
+/// Returns 0 if the node is not connected.
 ClusterVersion SpokenBy(const Core& core, NodeId node) {
   if (node == core.options.self) {
     return core.options.speaks;
@@ -31,8 +31,8 @@ ClusterVersion SpokenBy(const Core& core, NodeId node) {
 Request FirstTable(const Core& core, Members voters, const Author& author) {
   for (Member& voter : voters.all) {
     const auto listed = std::ranges::find(core.listed(), voter.id, &Member::id);
-    // An entry may stay without an address: nodes then use their own cluster files. No host has a longer
-    // name, and acceptors would refuse the table.
+    // An entry may stay without an address, and nodes then use their own cluster files. No real
+    // host name exceeds the limit, and acceptors would refuse a table with a longer one.
     if (listed != core.listed().end() && listed->address.host.size() <= kMaxHostBytes) {
       voter.address = listed->address;
     }

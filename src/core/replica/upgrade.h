@@ -1,7 +1,8 @@
 #pragma once
-// The gate between cluster versions (base/common/version.h). A cluster forms at Options::floor, and a leader
-// raises an older cluster to that version before it seals a write. A higher version needs an admin's order
-// and the support of all nodes. A node accepts no block of a version that it does not support.
+// Checks and raises the cluster version (base/common/version.h). A cluster forms at Options::floor,
+// and a leader raises an older cluster to that version before it seals a write. A higher version
+// needs an admin's command and the support of all nodes. A node accepts no block of a version that
+// it does not support.
 
 #include <optional>
 #include <vector>
@@ -12,37 +13,39 @@
 
 namespace cairn::replica {
 
-/// The requests of block 1: kForm, kVersion and the first table of members. Requires: all nodes are linked.
+/// Returns block 1's requests: kForm, kVersion and the member table. Requires: all nodes are
+/// connected.
 [[nodiscard]] std::vector<Request> FormingRequests(const Core& core, const Incarnations& all);
-/// The requests that raise the version: kVersion, and the first table if that version LacksTable. Requires:
-/// no block that names members waits to be decided or applied.
+/// Returns the requests that raise the version: kVersion, and the first member table if one is
+/// lacking. Requires: no block that names members waits to be decided or applied.
 [[nodiscard]] std::vector<Request> UpgradingRequests(const Core& core, ClusterVersion version,
                                                      const Author& author);
-/// Whether that version has a table of members, and the applied chain has none.
+/// Whether `version` needs a member table and the applied chain has none.
 [[nodiscard]] bool LacksTable(const Core& core, ClusterVersion version);
-/// What this node's heartbeats say as `version`.
+/// Returns the cluster version that this node's heartbeats report.
 [[nodiscard]] ClusterVersion VersionToTell(const Core& core);
 
-/// Whether the next block of this node's log has that version, or a greater one.
+/// Whether the next block of this node's log will have at least `version`.
 [[nodiscard]] bool NextBlockHas(const Core& core, ClusterVersion version);
-/// Usage if the request needs more than `version`.
+/// Returns kUsage if the request needs a newer cluster version than `version`.
 [[nodiscard]] Status CheckVersion(const Request& request, ClusterVersion version);
 
-/// The greatest version that all members speak; 0 unless all are linked.
+/// Returns the greatest version that all members support, or 0 unless all are connected.
 [[nodiscard]] ClusterVersion SpokenByAll(const Core& core);
-/// Whether the peer does not support that version, but only by a heartbeat from before `since`. It may have
-/// been restarted with a newer binary, so a call that arrived then must wait for its next heartbeat.
+/// Whether the peer's last heartbeat lacks support for `version` but predates `arrived_at`. The
+/// peer may have restarted with a newer binary, so the call must wait for its next heartbeat.
 [[nodiscard]] bool MayHaveNewBinary(const Core& core, NodeId node, ClusterVersion version,
                                     Micros since);
-/// Whether the leader may seal the kVersion of the call. Usage if a program is too old, Unavailable if a
-/// node is not linked.
+/// Returns kUsage if a member's release is too old for the call's version, or kUnavailable if a
+/// member is not connected and the call does not exclude it.
 [[nodiscard]] Status CheckUpgrade(const Core& core, const api::ManageCall& call);
-/// The answer once the version is applied. Its slot is that of kVersion; 0 if that was long ago.
+/// Returns the answer to a completed upgrade, with the slot of its kVersion request, or slot 0 if
+/// that block is no longer in memory.
 [[nodiscard]] api::Answer UpgradedAnswer(const Core& core);
 
-/// The least version that a program must speak to read the message.
+/// Returns the lowest cluster version that a node must support to read the message.
 [[nodiscard]] ClusterVersion VersionToRead(const Message& message);
-/// The cluster version that this node has met at others and does not speak, if there is one.
+/// Returns the cluster version that peers report, if this node does not support it.
 [[nodiscard]] std::optional<ClusterVersion> UnspokenVersion(const Core& core);
 
 }  // namespace cairn::replica

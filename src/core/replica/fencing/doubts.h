@@ -1,9 +1,9 @@
 #pragma once
-// Evidence against the present life of this node (R7): a peer remembers more commits of this node
-// than it had when this life began (peer_memory.h). While such a doubt is open, this node does not
-// vote, which is always safe, and asks the peer back. It believes only what the peer repeats in
-// answer to the question. If no answer comes, because the message was forged or the peer is gone,
-// the doubt expires: one message alone can keep a node from voting for that time, and no longer.
+// Tracks peers that suspect this node's disk (R7): a peer has seen more commits from this node than
+// its ledger had when this process started (peer_run_tracker.h). While a suspicion is open, the
+// node does not vote, which is always safe, and asks the peer to confirm. Only a reply to that
+// query counts as proof. If none comes, because the message was forged or the peer is gone, the
+// suspicion expires, so a single message can suspend the vote only for a limited time.
 
 #include <cstdint>
 #include <map>
@@ -16,19 +16,19 @@ namespace cairn::replica {
 
 class Doubts {
  public:
-  /// `lasts`: how long a doubt lasts without an answer. `ask_again`: the time between questions.
+  /// A suspicion expires `ttl` after it was last raised.
   Doubts(Micros lasts, Micros ask_again) : lasts_(lasts), ask_again_(ask_again) {}
 
-  /// The peer's memory speaks against this life. Returns the number of the question to ask the
-  /// peer, if it is time to ask. A new question gets the number `fresh`, which must be unguessable.
+  /// Opens or extends the peer's suspicion. Returns the nonce to send to the peer if a query is
+  /// due. A new suspicion uses `new_nonce`, which must be unguessable.
   std::optional<std::uint64_t> Raise(NodeId peer, std::uint64_t fresh, Micros now);
-  /// The peer has answered question `number`: its doubt ends. False if it was not asked that.
+  /// Closes the peer's suspicion on its reply. Returns false if the nonce does not match.
   bool Settle(NodeId peer, std::uint64_t number);
-  /// The peer has answered a question of this life, so it knows this life. What it remembers of
-  /// other lives, without accusing this one, no longer matters.
+  /// Whether the peer has replied to this process run. If so, what it reports about other runs no
+  /// longer matters, unless it names this run as the suspect.
   [[nodiscard]] bool KnowsThisLife(NodeId peer) const { return settled_.contains(peer); }
   [[nodiscard]] bool open(Micros now) const { return Peer(now) != 0; }
-  /// The peer whose doubt is open; 0 if there is none.
+  /// Returns a peer with an open suspicion, or 0 if there is none.
   [[nodiscard]] NodeId Peer(Micros now) const;
 
  private:

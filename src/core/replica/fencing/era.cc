@@ -10,7 +10,7 @@ Era::Verdict Era::Judge(const Inbound& inbound, bool is_empty, bool led, Micros 
     if (inbound.era == hash_) {
       return Verdict::kHeed;
     }
-    // Only a heartbeat tells an old node from an empty one.
+    // Only a heartbeat distinguishes a node from before the restore from an empty node.
     const bool may_be_empty = inbound.era.IsZero() && (beat == nullptr || beat->tip == 0);
     return may_be_empty ? Verdict::kIgnore : Verdict::kOther;
   }

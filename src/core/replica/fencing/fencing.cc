@@ -10,11 +10,12 @@
 namespace cairn::replica {
 namespace {
 
-/// A node that is silent for less may only be restarting: an older directory does not take its place.
+/// A node that is silent for less than this may only be restarting, so an older directory must not
+/// take its place.
 constexpr Micros kSuccessorSilent = 3 * kSecond;
 constexpr Micros kAskToReturnEvery = kSecond;
 
-/// Whether the lists of signers lead from this incarnation to the present ones in steps that each
+/// Whether the signer lists lead from this incarnation to the present ones in steps that each
 /// replace a minority of the nodes, which a recovery never does.
 bool LeadsByReadmissions(const std::vector<SignerList>& lists, NodeId node, Incarnation incarnation,
                          Incarnations present) {
@@ -100,7 +101,7 @@ bool Fencing::IsCurrent(const Inbound& inbound) {
   const auto [node, incarnation] = std::pair(inbound.from, inbound.incarnation);
   const auto* ask = std::get_if<AskMemory>(&inbound.message);
   if (core_.machine->IsReplaced(node, incarnation)) {
-    // After a recovery that began no era, that node may know another chain as decided.
+    // After a recovery that began no era, the sender may know another chain as decided.
     Report(inbound, {.kind = Stranger::Kind::kReplaced});
     if (ask != nullptr && MayReturn(node, incarnation)) {
       core_.Send(node, TellMemory{ask->number, {incarnation, inbound.stamp.life, 0, 0}});
@@ -150,9 +151,9 @@ bool Fencing::IsForked(const Inbound& inbound) {
   return known != forked_.end() && known->second == inbound.stamp.life;
 }
 
-/// Only a leader says so, and only if no node that it hears has heard the successor lately. A node
-/// of this node's era is not from before a recovery. Without an era only the chain can tell, because older
-/// programs recovered a cluster without beginning one.
+/// Only a leader lets a replaced incarnation rejoin, and only if neither it nor a connected peer
+/// has heard the successor lately. A node in this era is not from before a recovery. Without an era
+/// only the chain can show that, because older releases recovered without beginning an era.
 bool Fencing::MayReturn(NodeId node, Incarnation incarnation) const {
   const paxos::Election& election = core_.election;
   const auto hears_it = [&](NodeId other) {

@@ -1,7 +1,7 @@
 #pragma once
-// Decides which senders count, and whether this node's own disk is stale (R7; peer_memory.h explains why).
-// It returns a verdict for each message, and the replica changes its role accordingly. If a peer confirms
-// that the disk is stale, it stops the replica (ExitReason::Kind::kStaleDisk).
+// Decides whose messages to accept, and whether this node's own disk is stale (R7; see
+// peer_run_tracker.h). Replica changes its role according to the verdict on each message. If a peer
+// confirms that the disk is stale, Fencing stops the replica (ExitReason::Kind::kStaleDisk).
 
 #include <cstdint>
 #include <functional>
@@ -21,16 +21,16 @@ namespace cairn::replica {
 
 class Fencing {
  public:
-  /// `core` and `heads` are not owned. `leads_since` returns when this node became leader, or nothing unless
-  /// it leads with the support of a quorum.
+  /// `core` and `heads` are not owned. `leads_since` returns when this node became leader, or
+  /// nullopt unless it leads with the support of a quorum.
   Fencing(Core& core, const Heads& heads, const Recovered& recovered,
           std::function<std::optional<Micros>()> leads_since);
 
   struct Verdict {
     bool accept = false;
-    /// This node has adopted the sender's era. That holds even if the message is rejected.
+    /// This node has adopted the sender's era, even if the message is rejected.
     bool era_changed = false;
-    /// The sender suspects this node's disk: the node must not lead, stand or acknowledge blocks.
+    /// The sender suspects this node's disk, so it must not lead, campaign or acknowledge blocks.
     bool step_down = false;
   };
   /// Call it for every message, before its handler.
@@ -40,20 +40,20 @@ class Fencing {
   void OnAskMemory(NodeId from, const AskMemory& ask);
   void OnTellMemory(NodeId from, const TellMemory& told);
 
-  /// A peer reports that the chain has replaced this node's incarnation, and rejects its messages. That
-  /// may be wrong, so for a while the node only shows it in its status, and asks the peers.
+  /// Records a peer's notice that the chain has replaced this node's incarnation. The notice may be
+  /// wrong, so the node only shows it in its status for a while, and queries the peers.
   void NoteReplaced() { replaced_until_ = core_.now + kReplacedFor; }
   [[nodiscard]] bool IsReportedReplaced() const { return core_.now < replaced_until_; }
-  /// The peer that suspects this node's disk; 0 if none does. A suspected node does not vote.
+  /// Returns a peer that suspects this node's disk, or 0. A suspected node does not vote.
   [[nodiscard]] NodeId SuspectedBy() const { return doubts_.Peer(core_.now); }
 
-  /// Each message carries this node's stamp, what it remembers of the receiver, and its era.
+  /// Every outgoing message carries MakeStamp(), SeenStampOf() its receiver, and era().
   [[nodiscard]] Stamp StampOf(std::uint64_t commits) const {
     return {core_.options.life, commits, began_.began};
   }
   [[nodiscard]] Seen SeenOf(NodeId node) const { return peer_memory_.Of(node); }
   [[nodiscard]] const Hash& era() const { return era_.hash(); }
-  /// The process run of that node that has shown another chain; 0 if none has.
+  /// Returns the id of the node's process run that has shown a forked chain, or 0 if none has.
   [[nodiscard]] std::uint64_t ForkedRunOf(NodeId node) const {
     return forked_.contains(node) ? forked_.at(node) : 0;
   }
@@ -62,25 +62,25 @@ class Fencing {
     return strangers_.Hears(Stranger::Kind::kOtherEra, node, core_.now);
   }
   [[nodiscard]] api::LinkState LinkTo(NodeId node) const;
-  /// Returns the rejected senders that are to be logged, since the last call.
+  /// Returns the rejected senders that became due for logging since the last call.
   [[nodiscard]] std::vector<Stranger> TakeStrangers() { return strangers_.Take(); }
 
  private:
-  /// Longer than the time between two reports of a replaced incarnation (strangers.h).
+  /// Longer than the interval between two reports of a replaced incarnation (rejection_log.h).
   static constexpr Micros kReplacedFor = 2 * Strangers::kTellAgain;
 
   /// Whether the sender is a peer, or may become one as a guest (contacts.h).
   [[nodiscard]] bool Admits(const Inbound& inbound);
-  /// Whether the sender's process run supports Options::floor. A leader that counted other peers would seal a
-  /// block that no quorum accepts. Ignoring a peer is as safe as a partition.
+  /// Whether the sender's process run supports Options::floor. A leader that counted older peers
+  /// would seal a block that no quorum accepts. Ignoring a peer is as safe as a partition.
   [[nodiscard]] bool SupportsFloor(const Inbound& inbound);
   /// Whether the sender's incarnation, chain and disk are current.
   [[nodiscard]] bool IsCurrent(const Inbound& inbound);
   [[nodiscard]] bool IsForked(const Inbound& inbound);
   [[nodiscard]] bool MayReturn(NodeId node, Incarnation incarnation) const;
-  /// Returns whether `seen` suspects this node's disk, and then asks the peer to confirm that.
+  /// Returns whether `seen` indicates that this node's disk is stale, and if so queries the peer.
   [[nodiscard]] bool CheckSuspicion(NodeId from, const Seen& seen);
-  /// Records the sender for the log. `stranger` needs only its kind and the details of that kind.
+  /// Records the sender for the log. `rejection` needs only its kind and the details of that kind.
   void Report(const Inbound& inbound, Stranger stranger);
 
   Core& core_;
@@ -90,11 +90,11 @@ class Fencing {
   PeerMemory peer_memory_;
   Doubts doubts_;
   Strangers strangers_;
-  Stamp began_;                               // the stamp with which this process run began
-  std::map<NodeId, std::uint64_t> forked_;    // see ForkedRunOf
-  std::map<NodeId, std::uint64_t> old_runs_;  // the process runs that do not support the floor
+  Stamp began_;                               // The stamp at the start of this process run.
+  std::map<NodeId, std::uint64_t> forked_;    // See ForkedRunOf.
+  std::map<NodeId, std::uint64_t> old_runs_;  // Runs that do not support the floor.
   Micros replaced_until_ = 0;
-  std::uint64_t return_number_ = 0;  // of the last question of Tick; 0: none
+  std::uint64_t return_number_ = 0;  // Of the last query that Tick sent; 0 if none.
   Micros ask_to_return_at_ = 0;
 };
 

@@ -6,18 +6,18 @@
 namespace cairn::replica {
 namespace {
 
-/// Incarnations that are remembered. Directories are rarely lost: only hostile messages bring more.
+/// Directories are rarely lost, so only hostile messages exceed this limit.
 constexpr std::size_t kMaxRemembered = 64;
-/// Lives that are remembered of each. The one that was heeded least recently is forgotten first.
+/// Per incarnation. The least recently accepted run is evicted first.
 constexpr std::size_t kMaxLives = 8;
-/// Commits that a life may gain between two messages. A greater gain is a leap.
+/// A run that gains more commits than this between two messages has made a jump.
 constexpr std::uint64_t kPlausibleGain = 4096;
-/// Messages in a row that must agree on a leap before it is believed.
+/// Messages in a row that must agree on a jump before it is trusted.
 constexpr int kLeapWitnesses = 3;
-/// If a life goes on for this time and does not reach its number of commits, the number was false. Late
-/// messages of a life that has ended, which say less than its last one, come sooner.
+/// A commit count was false if its run continues for this long without reaching it. Delayed
+/// messages of an ended run, which also report lower counts, arrive sooner.
 constexpr Micros kProbation = 10 * kSecond;
-constexpr Micros kPause = kSecond;  // After a longer silence it may have ended.
+constexpr Micros kPause = kSecond;  // After a longer silence, the run may have ended.
 
 }  // namespace
 
@@ -40,7 +40,7 @@ PeerMemory::Hearing PeerMemory::Hear(NodeId from, Incarnation incarnation, const
   Lives& lives = known_[{from, incarnation}];
   Life& life = Find(&lives, stamp);
   Note(&life, stamp, now);
-  if (life.heard_at == 0) {  // not yet heeded, so commits of other lives still count
+  if (life.heard_at == 0) {  // Only a run that was never accepted can become a suspect.
     const Life* const most = Greatest(lives, stamp.life);
     life.suspect = most != nullptr && most->stamp.commits > stamp.began;
   }
@@ -77,7 +77,7 @@ void PeerMemory::Note(Life* life, const Stamp& stamp, Micros now) {
   const bool again = life->spoke_at != 0 && life->spoke_at != now;
   life->believed = life->believed || again;
   if (now - life->spoke_at > kPause) {
-    life->denied_at = 0;  // It may have ended, and this comes late.
+    life->denied_at = 0;  // The run may have ended, and this message may be a delayed one.
   }
   life->spoke_at = now;
   if (stamp.commits <= life->stamp.commits + kPlausibleGain) {

@@ -1,34 +1,27 @@
 #pragma once
-// What nodes remember of each other's memory (R7). A restored backup is a valid but old directory,
-// and so is a copy of a directory. Nothing in it shows that it has forgotten something, but the
-// other nodes know.
+// Detects peers whose disk has lost commits (R7). A restored backup or a copy of a data directory
+// is valid but old. Nothing in it shows the loss, but the other nodes can see it.
 //
-// Every message carries a stamp: the sender's life (a random number of each start of its process),
-// the number of commits of its ledger when that life began, and the number now. The lives of one
-// directory follow each other, and each begins with all commits of the lives before it. So a life
-// that begins with fewer commits than an earlier one had made has forgotten some, and must not
-// vote: a node that relied on one of those votes must be able to stop it. Nothing else may stop a
-// node, or a copy that runs somewhere would end the original:
+// Every message carries a stamp: the sender's run id (random for each process start), its ledger's
+// commit count at that start, and the count now. Each run on a directory starts with all commits of
+// the earlier runs. So a run that starts with fewer commits than an earlier run reached has lost
+// some and must not vote, and any node that relied on a lost vote must be able to stop it. Nothing
+// else may stop a node, or a copy running elsewhere could shut down the original:
 //
-//   - A life is compared with the lives that were heeded before it, until it is heeded for the
-//     first time and never afterwards. So the newcomer is the suspect, never the life that has been
-//     heard all along. A suspect is not heeded, and a life that was not heeded is no evidence
-//     against others.
-//   - While one life is heard, no other life of the same incarnation is heeded: two processes that
-//     claim to be the same node can't both take part, and the present one stays. A restarted node
-//     is heeded when its last life has fallen silent.
-//   - An accusation names the life that it accuses. All other lives ignore it, so it does no harm
-//     at a wrong address.
-//   - One message proves nothing. A life counts as evidence from its second message on, and a leap
-//     of its commits when three messages in a row agree on it. A smaller number counts at once,
-//     because it may come with the last vote of a life; but if that life goes on for a while and
-//     never reaches the number, it was false, and is forgotten. An accused node asks back
-//     (doubts.h), and gives up its incarnation only when the accuser has repeated the accusation in
-//     its answer.
+//   - A run is compared with earlier accepted runs only until it is first accepted. So the suspect
+//     is always the new run, never the one that has been heard all along. A suspect is rejected,
+//     and a run that was never accepted is no evidence against others.
+//   - While one run is active, other runs of the same incarnation are rejected, so two processes
+//     can't both act as one node. A restarted node is accepted once its previous run is silent.
+//   - A suspicion names the suspect run. Other runs ignore it, so it is harmless if misdelivered.
+//   - One message proves nothing. A run counts as evidence from its second message on, and a jump
+//     in its commit count once three messages in a row agree. A small increase counts at once,
+//     because it may come with the run's last vote, but is discarded if the run continues for a
+//     while without reaching it. A suspected node gives up its incarnation only after the peer has
+//     confirmed the suspicion on request (suspicion_tracker.h).
 //
-// What this can't do: a node is not told while no node that has seen its later stamps speaks to it.
-// But each node that relied on a vote has seen the stamp of that vote, and its own messages carry
-// what it remembers.
+// A stale node goes undetected until it hears from a node that has seen its later stamps. But every
+// node that relied on a vote has seen that vote's stamp, and reports it in its own messages.
 
 #include <map>
 #include <optional>
@@ -40,48 +33,48 @@
 
 namespace cairn::replica {
 
-/// Whether `seen` speaks against `began`, the present life of the node that receives it.
+/// Whether a peer's `seen` indicates that the run which began with `start_stamp` has lost commits.
 [[nodiscard]] bool SpeaksAgainst(const Seen& seen, Incarnation incarnation, const Stamp& began);
 
 class PeerMemory {
  public:
-  /// `silence`: a life that was not heard for this time counts as gone.
+  /// A run counts as gone after it has been silent for `timeout`.
   explicit PeerMemory(Micros silence) : silence_(silence) {}
 
   enum class Hearing {
     kHeeded,
-    kSuspect,  ///< It began with fewer commits than an earlier life had.
-    kSecond,   ///< Another life of the same incarnation is heard.
+    kSuspect,  ///< The run started with fewer commits than an earlier run had reached.
+    kSecond,   ///< Another run of the same incarnation is active.
   };
-  /// Call it for every message of a node.
+  /// Records the stamp of a message, and returns whether to accept the message.
   Hearing Hear(NodeId from, Incarnation incarnation, const Stamp& stamp, Micros now);
-  /// What to tell that node: what is remembered of the incarnation that was heard last, and which
-  /// of its lives that accuses.
+  /// Returns what to send to the node about its last heard incarnation: the run with the most
+  /// commits, and the suspect run if there is one.
   [[nodiscard]] Seen Of(NodeId node) const;
-  /// The same for one life, whether or not it has sent a message before.
+  /// Returns the evidence against the run of `stamp`, which may be new; empty if there is none.
   [[nodiscard]] Seen About(NodeId node, Incarnation incarnation, const Stamp& stamp) const;
-  /// The life that is heeded now; 0 if none.
+  /// Returns the id of the run that is currently accepted, or 0 if there is none.
   [[nodiscard]] std::uint64_t LifeHeard(NodeId node, Incarnation incarnation, Micros now) const;
 
  private:
-  /// An implausibly high number of commits, and how many messages in a row agreed on it.
+  /// An implausibly high commit count, and how many messages in a row agreed on it.
   struct Leap {
     std::uint64_t commits = 0;
     int said = 0;
   };
   struct Life {
-    Stamp stamp;              // with the greatest number of commits that is believed
-    Leap leap = {};           // not believed yet
-    std::uint64_t since = 0;  // the greatest number that was said after that one
-    Micros denied_at = 0;     // when a smaller one was first said after it
-    Micros spoke_at = 0;      // when it last sent a message
-    bool believed = false;    // it sent two messages with this beginning
+    Stamp stamp;              // With the greatest trusted commit count.
+    Leap leap = {};           // Not trusted yet.
+    std::uint64_t since = 0;  // The greatest count reported since stamp.commits was set.
+    Micros denied_at = 0;     // When a smaller count was first reported since then.
+    Micros spoke_at = 0;
+    bool believed = false;  // Two messages have agreed on the count at the start.
     bool suspect = false;
-    Micros heard_at = 0;  // when it was last heeded
+    Micros heard_at = 0;  // The time of the last accepted message; 0 if none.
   };
   struct Lives {
     std::vector<Life> all;
-    std::uint64_t accused = 0;  // the suspect that spoke last
+    std::uint64_t accused = 0;  // The suspect that was heard last.
   };
 
   static Life& Find(Lives* lives, const Stamp& stamp);

@@ -11,7 +11,7 @@ constexpr std::size_t kMaxKnown = 64;
 
 void Strangers::Note(const Stranger& stranger, Micros now) {
   if (known_.size() >= kMaxKnown && !known_.contains({stranger.node, stranger.life})) {
-    known_.clear();  // only hostile messages bring so many
+    known_.clear();  // Only hostile messages reach this limit.
   }
   Known& known = known_[{stranger.node, stranger.life}];
   if (known.since == 0 || now - known.last > lasting_) {

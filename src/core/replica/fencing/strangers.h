@@ -1,7 +1,6 @@
 #pragma once
-// Senders that claim to be a node and are not heeded (R7), for the node's log: an incarnation that
-// the chain has replaced, a life whose memory is older than that of an earlier life, a second
-// life beside the one that is heard, or a life with another chain (R5). Each is reported once, and again after a while.
+// Collects the senders that claim to be a node but are rejected (R5, R7), for the node's log and
+// status. A sender is reported once its rejection has persisted, and then at intervals.
 
 #include <map>
 #include <optional>
@@ -14,36 +13,36 @@ namespace cairn::replica {
 
 struct Stranger {
   enum class Kind {
-    kReplaced,     ///< Of an incarnation that the chain has replaced.
-    kOlderMemory,  ///< It began with fewer commits than an earlier life, and no life is heard.
-    kSecondLife,   ///< Another life of the same node is heard: `heard`.
-    kForked,       ///< It knows other blocks as decided than this node.
-    kSaysForked,   ///< It says the same of this node, and does not heed it.
-    kOtherEra,     ///< It is of `era`, and this node is not (era.h).
-    kRemoved,      ///< The chain has removed it, at the slot `removed`.
+    kReplaced,     ///< The chain has replaced its incarnation.
+    kOlderMemory,  ///< It started with fewer commits than an earlier run, and no run is active.
+    kSecondLife,   ///< Another run of the same node is active; see `active_run_id`.
+    kForked,       ///< Its decided blocks differ from this node's.
+    kSaysForked,   ///< It rejects this node as forked.
+    kOtherEra,     ///< Its `era` differs from this node's (era.h).
+    kRemoved,      ///< The chain removed it at the slot `removed_at`.
     kOldRelease,   ///< Its release does not support Options::floor.
   };
   Kind kind = Kind::kReplaced;
   NodeId node = 0;
   Incarnation incarnation = 0;
   std::uint64_t life = 0;
-  std::uint64_t heard = 0;  ///< The life that is heeded; 0: none.
+  std::uint64_t heard = 0;  ///< The run that is accepted instead; 0 if none.
   Hash era = {};
   Slot removed = 0;
 };
 
 class Strangers {
  public:
-  /// A stranger that still sends messages is reported again after this time.
+  /// A sender that is still being rejected is reported again after this time.
   static constexpr Micros kTellAgain = 60 * kSecond;
 
-  /// A stranger is reported if it lasts this long: a restart briefly looks like a second life.
+  /// Reports only rejections that last `min_duration`: a restart briefly looks like a duplicate.
   explicit Strangers(Micros lasting) : lasting_(lasting) {}
 
   void Note(const Stranger& stranger, Micros now);
-  /// Whether the node now sends messages as such a stranger.
+  /// Whether a run of the node was recently rejected for this reason.
   [[nodiscard]] bool Hears(Stranger::Kind kind, NodeId node, Micros now) const;
-  /// The strangers to report since the last call.
+  /// Returns the senders that became due for reporting since the last call.
   std::vector<Stranger> Take() { return std::exchange(told_, {}); }
 
  private:
@@ -51,7 +50,7 @@ class Strangers {
     Stranger::Kind kind = Stranger::Kind::kReplaced;
     Micros since = 0;
     Micros last = 0;
-    Micros told_at = 0;  // 0: not yet
+    Micros told_at = 0;  // 0 if not yet reported.
   };
 
   Micros lasting_;

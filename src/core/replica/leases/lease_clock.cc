@@ -9,8 +9,8 @@
 namespace cairn::replica {
 namespace {
 
-/// Leases that one look takes, which bounds its time. With ten looks a second, each lease is seen within
-/// 0.2 s: once to start its time and once to end it, so it ends less than half a second late.
+/// Bounds the time of a scan. Ten scans a second visit each lease within 0.2 s. A lease needs one
+/// visit to start its TTL and one to expire, so it expires less than half a second late.
 constexpr std::size_t kALook = kMaxLeases / 2;
 
 Micros TimeOf(const kv::Leases::Lease& lease) { return lease.seconds * kSecond; }
@@ -72,7 +72,7 @@ std::vector<api::LeaseEnd> LeaseClock::Look(const kv::Leases& leases, Micros now
   scan.due = std::numeric_limits<Micros>::max();
   std::vector<api::LeaseEnd> overdue;
   auto lease = leases.all().lower_bound(next_);
-  auto known = ages_.lower_bound(next_);  // Both are in the order of ids, so nothing is searched.
+  auto known = ages_.lower_bound(next_);  // Both maps are ordered by id, so walk them in step.
   for (std::size_t left = kALook; left > 0 && lease != leases.all().end(); --left, ++lease) {
     while (known != ages_.end() && known->first < lease->first) {
       known = ages_.erase(known);  // That lease has ended.

@@ -36,7 +36,8 @@ class Attachments {
     }
   }
 
-  /// Adds the keys for this lease of `owner`. Other clients with prefixes can't attach any.
+  /// Appends the keys that may be attached to `owner`'s lease. Other restricted clients can't
+  /// attach any.
   void AppendTo(std::vector<std::string>* keys, api::LeaseId id, const Author& owner) const {
     for (const Author& author : {Author{}, owner}) {
       if (const auto found = keys_.find({id, author}); found != keys_.end()) {
@@ -46,11 +47,11 @@ class Attachments {
   }
 
  private:
-  // By the lease, and by whose it must be for the put to succeed; none: anybody's.
+  // By lease id and by the owner that the put requires; no author means any owner.
   std::map<std::pair<api::LeaseId, Author>, std::vector<std::string>> keys_;
 };
 
-/// `caller`: null if this node does not know it. The sentence names no key: the caller may not see it.
+/// `caller` is null for an unknown client. The error names no key, which the caller may not see.
 Status MayDelete(const api::Caller* caller, const std::vector<std::string>& keys) {
   if (caller == nullptr) {
     return keys.empty()

@@ -1,10 +1,11 @@
 #pragma once
-// Who may end a lease. Its end deletes its keys, and a client with access to all keys may have attached
-// any key to it. So a client with prefixes ends a lease only if these cover all of its keys.
+// Authorizes lease revokes. A revoke deletes the lease's keys, and an unrestricted client may have
+// attached any key to the lease. So a client that is restricted to prefixes may revoke a lease only
+// if its prefixes cover all of the lease's keys.
 //
-// The state machine can't judge that: prefixes are not in the chain, and every version of the program
-// must apply a block alike. The leader does, when it seals. It knows all that comes before a request:
-// the state, the blocks that are not applied yet, and the requests before it in the new block.
+// The state machine can't check this: prefixes are not in the chain, and every release must apply a
+// block identically. The leader checks it when sealing, because it then knows everything that
+// precedes a request: the state, the unapplied blocks, and the earlier requests of the batch.
 
 #include <map>
 #include <vector>
@@ -19,16 +20,16 @@ namespace cairn::replica {
 
 class LeaseRights {
  public:
-  /// The clients of this node's cluster file. None: it has no keys, and everybody may do everything.
+  /// Sets the clients of the cluster file. With no clients, every revoke is allowed.
   void SetCallers(const std::vector<api::Caller>& callers);
 
   struct Refused {
     Request request;
     Status why;
   };
-  /// Takes those ends of leases out of the batch that could delete a key beyond their author's
-  /// prefixes. The batch is meant for the block after the tip. A put that is not applied yet counts,
-  /// whether or not its condition will hold.
+  /// Removes from the batch, and returns, the revokes that could delete a key outside their
+  /// author's prefixes. The batch is for the block after the tip. An unapplied put counts whether
+  /// or not its condition will hold.
   [[nodiscard]] std::vector<Refused> Sift(std::vector<Request>* batch, const paxos::Log& log,
                                           const kv::StateMachine& machine) const;
 

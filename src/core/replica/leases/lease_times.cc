@@ -10,9 +10,9 @@
 namespace cairn::replica {
 namespace {
 
-/// A follower whose clock has lost this much against the leader's was paused: it asks again.
+/// A follower whose clock falls this far behind the leader's was paused, and queries again.
 constexpr Micros kMostLostTime = kSecond / 2;
-/// With the answers of a quorum, a new leader waits for the others for so many heartbeats or round trips.
+/// After a quorum has answered, a new leader waits this many heartbeats or round trips for others.
 constexpr Micros kBeatsForLateAges = 3;
 
 Micros AgeIn(const AgePage& page, api::LeaseId id, Slot granted) {
@@ -31,7 +31,7 @@ void LeaseTimes::CheckAdmission() {
   if (admitted_) {
     return;
   }
-  // L6. An earlier life or incarnation has vouched in no ballot above this promise.
+  // L6. No earlier process run or incarnation has vouched in a ballot above this promise.
   clock_.Forget();
   covers_ = {};
   vouched_ = core_.acceptor.promised();
@@ -59,7 +59,7 @@ void LeaseTimes::Advance() {
     return;
   }
   if (IsShared() && step > core_.options.timing.silence) {
-    // This node was paused. A leader has served nobody meanwhile, and a follower asks again.
+    // This node was paused. A leader has served nobody meanwhile, and a follower queries again.
     step = core_.options.timing.silence;
     if (source_ && source_->done) {
       source_.reset();
@@ -144,11 +144,11 @@ void LeaseTimes::Vouch(std::span<const api::LeaseId> renewed) {
   }
 }
 
-// --- questions and answers
+// --- queries and answers
 
 void LeaseTimes::Ask(const Ballot& ballot, api::LeaseId from) {
-  // The first page ignores the measured round trips, which may date from a fault that is over. Later
-  // pages wait for them, because duplicates of full pages would congest a slow link.
+  // The first page ignores the measured round trips, which may date from a past fault. Later pages
+  // wait for them, because duplicates of full pages would congest a slow link.
   const Micros heartbeat = core_.options.timing.heartbeat;
   question_ = Question{.ask = {ballot, core_.Random(0), from},
                        .asked_at = core_.now,
@@ -266,8 +266,8 @@ bool LeaseTimes::HasEnough() {
   if (!paxos::HasQuorum(core_.members(), has_answered)) {
     return false;
   }
-  // More answers can only make the ages more exact. A node may answer before its heartbeats say that it
-  // hears this one.
+  // More answers can only make the ages more exact. A node may answer before its heartbeats show
+  // that it hears this node.
   question_->enough_at = std::min(question_->enough_at, core_.now);
   const Micros patience = kBeatsForLateAges * core_.AtLeast(core_.options.timing.heartbeat);
   return core_.now - question_->enough_at >= patience ||
@@ -319,14 +319,14 @@ bool LeaseTimes::Follow() {
 }
 
 void LeaseTimes::AskLeader(api::LeaseId from) {
-  // A repeated question has a new number, so that the keep-alives since it was asked stay few. Heartbeats
-  // can overtake a large answer (lane.h), so its pauses must grow until they cover the transfer.
+  // A retry uses a new nonce, so that few keep-alives accumulate per query. Heartbeats can overtake
+  // a large answer (lane.h), so the retry interval must grow until it covers the transfer.
   const bool is_large =
       core_.machine->leases().all().size() * sizeof(LeaseAge) > kLargeMessageBytes / 2;
   const Micros pause =
       is_large && question_ && question_->ask.from == from ? 2 * question_->pause : 0;
   Ask(source_->ballot, from);
-  // The first pause does not rest on old round trips: they may date from a fault that is over.
+  // The first interval ignores the measured round trips, which may date from a past fault.
   const paxos::Timing& timing = core_.options.timing;
   question_->pause =
       std::clamp(pause, std::min(2 * timing.heartbeat, timing.patience), timing.patience);

@@ -1,42 +1,43 @@
 #pragma once
-// How the ages of leases (lease_clock.h) outlast a leader, from cluster version 2 on. Nothing of this
-// is written to a disk or to the chain, and nodes tell each other only durations.
+// Carries the ages of leases (lease_clock.h) across leader changes, from cluster version 2 on.
+// Nothing here is written to disk or to the chain, and nodes exchange only durations.
 //
-//   L1  Each node has a lease time, which runs with its monotonic clock while a leader serves leases,
-//       and stands otherwise. A follower's runs only while it hears the leader whose ages it has.
-//   L2  The Probe that confirms keep-alives names their leases. The leader sets their ages to 0 before
-//       it sends the Probe, and a follower before it answers.
-//   L3  A new leader that has applied what it adopted asks all nodes for their ages. A node answers once
-//       it has durably accepted the leader's log. For each lease the leader takes the greatest age that
-//       a quorum of the answers reaches. Until then it answers no call about leases and ends none.
-//   L4  A follower asks the leader for its ages: after an election, after a restart, and whenever its
-//       lease time has stood. They replace its own, except where L2 has renewed one since it asked. It
-//       asks again as soon as a heartbeat shows that the leader has heard it since the question. Only
-//       after the loss of a large answer does it also wait, for pauses that double up to 10 s.
-//   L5  A node with all ages of the leader of ballot b covers b. In L3, if a node has vouched for
-//       keep-alives only below b, the answer of a node that covers b stands for its own.
-//   L6  A node knows no age when it starts, and none until the chain has admitted its incarnation (R7).
-//   L7  A node that learns that a voter has come or gone forgets all ages, unless it serves them. A leader
-//       changes the voters only while it serves.
+//   L1  Each node has a lease time, which follows its monotonic clock while a leader serves leases
+//       and pauses otherwise. A follower's runs only while it hears the leader whose ages it has.
+//   L2  The Probe that confirms keep-alives names their leases. The leader resets their ages before
+//       it sends the Probe, and a follower before it answers; they thereby vouch for them.
+//   L3  A new leader that has applied its adopted log asks all nodes for their ages. A node answers
+//       once it has durably accepted that log. For each lease the leader takes the greatest age
+//       that a quorum of the answers reaches. Until then it answers no lease call and revokes none.
+//   L4  A follower asks the leader for its ages after an election, after a restart, and whenever
+//       its lease time has paused. They replace its own, except those that L2 has reset since the
+//       query. It retries once a heartbeat shows that the leader has heard it since the query. Only
+//       after the loss of a large answer does it also back off, doubling up to 10 s.
+//   L5  A node that has all ages of the leader of ballot b covers b. In L3, the answer of a node
+//       that covers b replaces the answer of a node that has vouched only in ballots below b.
+//   L6  A node knows no ages at its start, nor until the chain has admitted its incarnation (R7).
+//   L7  A node that learns that a voter was added or removed forgets all ages, unless it serves
+//       them. A leader changes the voters only while it serves.
 //
-// No lease ends early. Call an age safe for a keep-alive if it is at most the real time since the client
-// sent it. A safe age stays safe: no lease time runs faster than real time, a message only makes the
-// age in it too small, and forgetting sets an age to 0. A keep-alive is confirmed when a quorum has a
-// safe age for it (L2). Each of these nodes did so before it promised a higher ballot, and one of them
-// is in the quorum from which a later leader takes the age (L3). So a leader's ages are safe for all
-// that its own and lower ballots confirm. They are then safe wherever they replace others (L4, L5).
-// A node's age is safe for the grant, too, because the node has first applied it.
+// No lease expires early. Call an age safe for a keep-alive if it is at most the real time since
+// the client sent the keep-alive. A safe age stays safe: no lease time runs faster than real time,
+// a message's delay only makes its ages too small, and forgetting sets an age to 0. A keep-alive is
+// confirmed when a quorum has a safe age for it (L2). Each of these nodes had it before promising a
+// higher ballot, and one of them is in the quorum from which a later leader takes the age (L3). So
+// a leader's ages are safe for all keep-alives confirmed in its own or a lower ballot, and stay
+// safe where they replace other ages (L4, L5). An age is also safe for the grant, because the node
+// has applied the grant first.
 //
-// Quorums before and after one change of the voters share a node, as above. If more changes lie between a
-// keep-alive and the new leader, each node that has accepted that leader's log knows the first of them as
-// decided (R12), and has forgotten its older ages (L7).
+// The quorums before and after one change of voters also intersect. If several changes lie between
+// a keep-alive and the new leader, each node that has accepted that leader's log knows the first
+// change as decided (R12), and has forgotten its older ages (L7).
 //
-// An end that an older leader has sealed either stands in the adopted log, and the lease is gone
-// before a keep-alive is answered, or it can never be decided: a quorum has accepted a newer log (L3).
+// A revoke sealed by an older leader is either in the adopted log, so the lease is gone before a
+// keep-alive is answered, or can never be decided, because a quorum has accepted a newer log (L3).
 //
-// A lease ends late by the time in which the lease times stood. It ends later, at most by its full time,
-// if every quorum that answers has a node that has missed something and that L5 does not excuse: one that
-// restarted or was cut off, and has not asked a leader since.
+// A lease expires late by the time for which the lease times were paused. It expires later still,
+// by at most its TTL, if every quorum that answers includes a node that restarted or was cut off,
+// has not queried a leader since, and whose answer L5 does not replace.
 
 #include <map>
 #include <optional>
@@ -55,47 +56,47 @@ class LeaseTimes {
   /// `core` is not owned.
   explicit LeaseTimes(Core& core);
 
-  /// The replica's clock has moved.
+  /// Advances the lease time. Call it whenever the replica's clock moves.
   void Advance();
-  /// Decides whether the lease time runs (L1), and repeats questions. `supported`: this node leads with a
-  /// quorum behind it.
+  /// Decides whether the lease time runs (L1), and retries queries. `supported` means that this
+  /// node leads with the support of a quorum.
   void Tick(bool supported);
-  /// Does what the events of a turn have made possible.
+  /// Takes the steps that the events of this turn have made possible.
   void Run();
   void OnStopLeading();
 
   /// Whether this node leads and knows the ages.
   [[nodiscard]] bool Serves() const { return core_.leader && serves_; }
-  /// As LeaseClock::Look, but only a node that serves gets ends.
+  /// Like LeaseClock::CollectExpired, but returns no leases unless IsServing().
   [[nodiscard]] std::vector<api::LeaseEnd> Look(std::size_t most);
-  /// As LeaseClock::Answer. Requires: Serves().
+  /// Like LeaseClock::Answer. Requires: IsServing().
   [[nodiscard]] std::vector<api::LeaseState> Answer(const api::LeaseCall& call);
   void Withdraw(const std::function<bool(api::LeaseId)>& is_sealed) { clock_.Withdraw(is_sealed); }
 
-  /// L2: this node is about to vouch for keep-alives in the ballot that it has promised.
+  /// L2: renews the leases. Call it before confirming their keep-alives in the promised ballot.
   void Vouch(std::span<const api::LeaseId> renewed);
   void OnAskAges(NodeId from, const AskAges& ask);
   void OnTellAges(NodeId from, Incarnation incarnation, const TellAges& told);
 
  private:
-  /// The open question for one page: a leader's to all nodes, or a follower's to its leader.
+  /// The open query for one page: from a leader to all nodes, or from a follower to its leader.
   struct Question {
     AskAges ask = {};
     Micros asked_at = 0;
     Micros again_at = 0;
     Micros pause = 0;
-    std::set<NodeId> awaited = {};            // L3: who will probably answer
+    std::set<NodeId> awaited = {};            // L3: the nodes that are expected to answer
     std::map<NodeId, TellAges> answers = {};  // L3
     Micros enough_at = ~Micros{0};            // L3: when a quorum had answered
-    std::set<api::LeaseId> renewed = {};      // L4
+    std::set<api::LeaseId> renewed = {};      // L4: leases kept alive since the query
   };
   /// The leader whose ages a follower has, or asks for.
   struct Source {
     Ballot ballot = {};
-    Slot decided = 0;   // the follower asks when it has applied as much, and so knows the leases
-    Micros heard = 0;   // when a heartbeat came,
-    Micros sent = 0;    // and when it left, by the leader's clock
-    bool done = false;  // all pages have come
+    Slot decided = 0;   // The follower applies this slot first, so that it knows the leases.
+    Micros heard = 0;   // When a reference heartbeat arrived.
+    Micros sent = 0;    // When that heartbeat was sent, by the leader's clock.
+    bool done = false;  // All pages have arrived.
   };
 
   [[nodiscard]] bool IsShared() const { return core_.machine->version() >= kSecondVersion; }
@@ -103,8 +104,8 @@ class LeaseTimes {
   void CheckVoters();
   [[nodiscard]] TellAges Tell(const AskAges& ask) const;
   void Ask(const Ballot& ballot, api::LeaseId from);
-  /// Gives each lease of the open question the greatest age that `enough` of the pages reach. Returns
-  /// the id at which the next question begins; 0: no lease is left.
+  /// Sets each lease of the open query to the greatest age that `quorum_size` pages reach. Returns
+  /// the id at which the next query begins, or 0 if no lease is left.
   api::LeaseId TakeAges(const std::vector<const AgePage*>& pages, std::size_t enough);
 
   // A new leader (L3).
@@ -114,29 +115,29 @@ class LeaseTimes {
   api::LeaseId Merge();
 
   // A follower (L4).
-  /// Whether the lease time may run.
+  /// Queries the leader if necessary. Returns whether the lease time may run.
   bool Follow();
   void AskLeader(api::LeaseId from);
   void TakePage(const AgePage& page);
 
   Core& core_;
   LeaseClock clock_;
-  Micros time_ = kGreatestAge;       // the lease time; no age reaches back beyond its 0
-  Micros led_until_ = kGreatestAge;  // the lease time at the last sign of a working leader
+  Micros time_ = kGreatestAge;       // The lease time; starts high enough to subtract any age.
+  Micros led_until_ = kGreatestAge;  // The lease time at the last sign of a working leader.
   Micros advanced_at_;
-  Slot voters_changed_;  // as L7 last saw it
+  Slot voters_changed_;  // L7: the last value seen.
   bool runs_ = true;
   bool serves_ = false;
   bool admitted_ = false;
   Ballot covers_;
   Ballot vouched_;
-  // Leases whose age was set since the clock was read. A message may have come after that reading, so
-  // the step to the next one does not count for them.
+  // Leases whose age was set since the clock was last read. Their message may have arrived after
+  // that reading, so the next clock step must not age them.
   std::vector<api::LeaseId> just_set_;
   std::optional<Question> question_;
   std::optional<Source> source_;
-  std::optional<AskAges> asked_;  // a new leader's question, until this node has accepted its log
-  std::map<NodeId, AskAges> early_;  // each follower's last question, until this leader serves
+  std::optional<AskAges> asked_;     // Held until this node has accepted that leader's log.
+  std::map<NodeId, AskAges> early_;  // From followers; held until this leader serves.
 };
 
 }  // namespace cairn::replica

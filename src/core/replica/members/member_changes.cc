@@ -10,9 +10,9 @@
 namespace cairn::replica {
 namespace {
 
-/// A leader holds its blocks back for one part in so many of its time, at most.
+/// A leader pauses writes for at most a tenth of the time.
 constexpr Micros kHoldsOneIn = 10;
-/// It does so for a node that lacks at most so many times Options::recent_blocks.
+/// Writes pause only for a node that lags by at most this many times Options::recent_blocks.
 constexpr Slot kHoldsWithin = 16;
 
 MemberChanges::Step Fulfilled(NodeId node, const std::string& state, Slot slot) {
@@ -27,7 +27,6 @@ MemberChanges::Step Recording(const Members& after, const Author& author) {
   return {.record = RecordOfTable(after, author)};
 }
 
-/// Whether peers dial and admit the node in the same way.
 bool IsReachedAlike(const MemberAddress& one, const MemberAddress& other) {
   return one.host == other.host && one.peer_port == other.peer_port && one.key == other.key;
 }
@@ -39,11 +38,11 @@ Member& EntryOf(Members* table, NodeId node) {
 
 }  // namespace
 
-// --- calls of admins
+// --- admin calls
 
 MemberChanges::Step MemberChanges::Pursue(const api::ManageCall& call, const Author& author,
                                           Micros since) {
-  // A change in flight may be this call's own record. The first table comes from Replica::ProposeFloor.
+  // A change in flight may be this call's own record. Replica::ProposeFloor seals the first table.
   if (!MaySealTable() || LacksTable(core_, kFloorVersion)) {
     return {};
   }
@@ -127,13 +126,13 @@ MemberChanges::Step MemberChanges::Update(const api::ManageCall& call, const Aut
   }
   if (member->votes() && !IsReachedAlike(member->address, call.address) &&
       !core_.HasQuorum(table, [&](NodeId voter) { return voter != call.node; })) {
-    // The leader dials and admits the entries of its own file, too.
+    // The leader also dials and admits the entries of its own cluster file.
     const auto listed = std::ranges::find(core_.listed(), call.node, &Member::id);
     if (listed == core_.listed().end() || !IsReachedAlike(listed->address, call.address)) {
       return {.answer = RefuseUnconfirmedMove(call.node, core_.options.self)};
     }
   }
-  // An open change is no obstacle: it may wait for this very node.
+  // An open change does not block an update, because it may be waiting for this very node.
   Members after = table;
   EntryOf(&after, call.node).address = call.address;
   return Recording(after, author);
@@ -196,7 +195,7 @@ MemberChanges::Step MemberChanges::Busy() const {
   return {.answer = RefuseSecondChange(core_.members().voters_changed, Waits())};
 }
 
-// --- what the leader does by itself
+// --- steps that the leader takes by itself
 
 bool MemberChanges::HasWork() const {
   const Members& table = core_.members();
@@ -279,7 +278,8 @@ bool MemberChanges::HasLog(NodeId node, Slot slack) const {
 bool MemberChanges::IsNear(NodeId node) const {
   const Slot recent = core_.options.recent_blocks;
   const paxos::Heartbeat* const last = core_.election.Last(node);
-  // A node that fetches sends no Accepted, and a fast leader's recent blocks pass within a heartbeat.
+  // A node that is fetching sends no Accepted, and a fast leader can seal more than recent_blocks
+  // between two heartbeats.
   return HasLog(node, recent) ||
          (last != nullptr && !last->full && last->decided >= core_.members().Find(node)->admitted &&
           last->decided + kHoldsWithin * recent >= core_.log().decided());
@@ -314,7 +314,7 @@ bool MemberChanges::MakeReady(const Members& after, NodeId added) {
 void MemberChanges::AskAgain(const Members& after) {
   const paxos::Log& log = core_.log();
   if (core_.now < next_question_ || log.tip() != log.decided()) {
-    return;  // A block that is under way brings its own answers.
+    return;  // A block in flight prompts its own answers.
   }
   next_question_ = core_.now + core_.AtLeast(core_.options.timing.heartbeat);
   for (const Member& member : after.all) {
@@ -336,7 +336,7 @@ Members MemberChanges::WithVote(NodeId node) const {
   return after;
 }
 
-// --- for people
+// --- status
 
 std::string MemberChanges::Waits() const {
   const Members& table = core_.members();
@@ -352,7 +352,7 @@ std::string MemberChanges::Waits() const {
   const Member& joining = *std::ranges::find(table.all, MemberRole::kJoining, &Member::role);
   const std::string name = "node " + std::to_string(joining.id);
   if (!core_.IsThere(joining.id)) {
-    // Nobody heeds the directory of a removed voter.
+    // Peers reject the old data directory of a removed voter.
     const bool is_reused = std::ranges::any_of(table.former, [&](const FormerMember& each) {
       return each.removed && each.member.id == joining.id && each.member.votes();
     });
@@ -366,7 +366,7 @@ std::string MemberChanges::Waits() const {
     return "the cluster key in the cluster file of " + text::NodesText(voters) + ": " +
            std::string(api::kLoadClusterKey);
   }
-  const paxos::Heartbeat* const last = core_.election.Last(joining.id);  // null: it is this node
+  const paxos::Heartbeat* const last = core_.election.Last(joining.id);  // Null for this node.
   if (last != nullptr && last->full) {
     return "free space on the disk of " + name;
   }

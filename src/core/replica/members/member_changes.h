@@ -1,23 +1,23 @@
 #pragma once
-// The leader's side of a change of members (R12, base/common/members.h). It keeps no state about a change: the
-// table says what is left to do, so the next leader goes on where this one has stopped.
+// The leader's side of a membership change (R12, base/common/members.h). It keeps no state about a
+// change: the member table shows what is left to do, so the next leader can continue.
 //
-//   add       one record: the node is joining, or a learner
-//   promote   one record makes a learner joining. A joining node gets its vote by another one, as soon as
-//             it and a quorum of the new voters have all decided blocks. That block also names its signing
-//             key, which the next leader may never hear
+//   add       one record makes the node a joining node or a learner
+//   promote   one record turns a learner into a joining node. A second record gives a joining node
+//             its vote once it and a quorum of the new voters have all decided blocks. That block
+//             also names its signing key, which the next leader may never hear
 //   update    one record
-//   remove    one record; for a voter, as soon as a quorum of the rest has all decided blocks
+//   remove    one record; for a voter, once a quorum of the rest has all decided blocks
 //
-// A record that adds or removes a voter leaves the change open. The leader closes it with one more
-// record, when verifiers can be led to the new voters' keys (heads.h). A quorum that accepts that record
-// knows durably that the change is decided, and never needs the old voters again.
+// A record that adds or removes a voter leaves the change open. The leader closes it with another
+// record once verifiers can reach the new voters' keys (heads.h). A quorum that accepts the closing
+// record knows durably that the change is decided, and never needs the old voters again.
 //
-// No node gets its first vote while the cluster file of a connected voter lacks the cluster key: after a disk
-// loss, that voter could form a second cluster. A voter that is down checks its file when it starts
-// (node/peer_plan.h). Readmissions do not wait for the key.
+// No node gets its first vote while a connected voter's cluster file lacks the cluster key: after a
+// disk loss, that voter could form a second cluster. A voter that is down checks its file when it
+// starts (node/peer_plan.h). Readmissions do not wait for the key.
 //
-// This class decides; the replica seals and hands over. member_refusals.h has the reasons to refuse.
+// This class only decides; Replica seals and hands over. member_refusals.h has the error answers.
 
 #include <optional>
 #include <string>
@@ -33,33 +33,34 @@ namespace cairn::replica {
 
 class MemberChanges {
  public:
-  /// None of them is owned.
+  /// No argument is owned.
   MemberChanges(Core& core, const Heads& heads, const LeaseTimes& leases)
       : core_(core), heads_(heads), leases_(leases) {}
 
-  /// At most one of these is set. If none is, the call waits.
+  /// The next step for a call. At most one field is set; if none is, the call waits.
   struct Step {
     std::optional<api::Answer> answer = {};
     std::optional<Request> record = {};  ///< To be sealed alone, as the next block.
     bool hands_over = false;             ///< Another node must lead first.
   };
-  /// Requires: this node leads, and the call changes members. `since` is the time of its arrival.
+  /// Returns the next step for an admin call, and must be called each turn until that step is an
+  /// answer. Requires: this node leads, and the call changes members.
   [[nodiscard]] Step Pursue(const api::ManageCall& call, const Author& author, Micros since);
 
   /// Whether a change is open, or a node is joining.
   [[nodiscard]] bool HasWork() const;
-  /// The requests of the block that closes the open change, or gives a joining node its vote; none unless it
-  /// is due. Requires: this node leads.
+  /// Returns the requests of the block that closes the open change or gives a joining node its
+  /// vote; empty if no such block is due. Requires: this node leads.
   [[nodiscard]] std::vector<Request> NextBlock();
-  /// Whether a quorum of the voters has all decided blocks, if that node counts in its present life. Always
-  /// true below the gate. Requires: this node leads.
+  /// Whether the node, in its current incarnation, and a quorum of the voters have all decided
+  /// blocks. Always true if the chain has no member table. Requires: this node leads.
   [[nodiscard]] bool HasQuorumToReadmit(NodeId node);
 
   /// Whether a block that names members waits to be decided or applied.
   [[nodiscard]] bool InFlight() const;
-  /// Whether the leader seals no writes for a moment, so that a slower node can reach its decided slot.
+  /// Whether the leader has briefly stopped sealing writes, so that a slow node can catch up.
   [[nodiscard]] bool HoldsBlocks() const { return core_.now < holds_until_; }
-  /// See api::MembersStatus::waits.
+  /// Describes what the current change waits for (api::MembersStatus::waits); empty if none.
   [[nodiscard]] std::string Waits() const;
 
  private:
@@ -68,25 +69,25 @@ class MemberChanges {
   [[nodiscard]] Step Update(const api::ManageCall& call, const Author& author) const;
   [[nodiscard]] Step Remove(const api::ManageCall& call, const Author& author);
   [[nodiscard]] Step RemoveVoter(const Members& after, NodeId node, const Author& author);
-  /// The refusal of a second change.
+  /// Refuses a call because another change is open.
   [[nodiscard]] Step Busy() const;
 
-  /// The connected voters whose cluster files lack the cluster key.
+  /// Returns the connected voters whose cluster files lack the cluster key.
   [[nodiscard]] std::vector<NodeId> VotersWithoutKey() const;
-  /// Whether this leader may seal a table at all.
   [[nodiscard]] bool MaySealTable() const;
   [[nodiscard]] bool MayChangeVoters() const;
-  /// Whether the node has accepted this leader's log up to the decided slot, but for `slack` blocks.
+  /// Whether the node has accepted this leader's log to within `slack` blocks of the decided slot.
   [[nodiscard]] bool HasLog(NodeId node, Slot slack) const;
-  /// Whether a pause in the writes helps the member to get there.
+  /// Whether the member is close enough that a pause in the writes would let it catch up.
   [[nodiscard]] bool IsNear(NodeId node) const;
-  /// R12: whether a quorum of `after` is there and has the log, and also `added` unless that is 0.
+  /// R12: whether `added` (unless 0) and a quorum of `after` are connected and have the log.
   [[nodiscard]] bool HaveLog(const Members& after, NodeId added) const;
-  /// The same. If it is false, the leader helps it to become true. Requires: `added` is 0 or IsNear.
+  /// Returns QuorumHasLog. If that is false, prompts the voters and may pause the writes. Requires:
+  /// `added` is 0 or nearly caught up.
   [[nodiscard]] bool MakeReady(const Members& after, NodeId added);
-  /// Has voters repeat an Accepted that may have been lost.
+  /// Prompts voters to repeat an Accepted that may have been lost.
   void AskAgain(const Members& after);
-  /// The decided table, with the node as a voter in its present life.
+  /// Returns the decided table with the node as a voter in its current incarnation.
   [[nodiscard]] Members WithVote(NodeId node) const;
 
   Core& core_;

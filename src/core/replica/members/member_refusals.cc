@@ -30,7 +30,7 @@ std::array<std::uint16_t, 4> PortsOfMember(const MemberAddress& address) {
   return {address.client_port, address.peer_port, address.http_port, address.etcd_port};
 }
 
-/// A port that both use on one host; 0 if there is none.
+/// Returns a port that both addresses use on the same host, or 0 if there is none.
 std::uint16_t SharedPort(const MemberAddress& one, const MemberAddress& other) {
   for (const std::uint16_t port : PortsOfMember(one)) {
     if (port != 0 && one.host == other.host && std::ranges::count(PortsOfMember(other), port) > 0) {
@@ -40,7 +40,7 @@ std::uint16_t SharedPort(const MemberAddress& one, const MemberAddress& other) {
   return 0;
 }
 
-/// Every client writes the host into a cluster file, and dials it.
+/// Clients must be able to write the host into a cluster file and dial it.
 bool IsDialable(const MemberAddress& address) {
   const auto is_plain = [](char c) { return c > ' ' && c < 0x7f && c != '"' && c != '\\'; };
   const auto is_twice = [&](std::uint16_t port) {
@@ -51,7 +51,7 @@ bool IsDialable(const MemberAddress& address) {
          address.peer_port != 0 && std::ranges::none_of(PortsOfMember(address), is_twice);
 }
 
-/// Whether an earlier transmission of the call, or the same command before it, may have made the entry. No
+/// Whether a retransmission or an earlier run of the same command may have created the entry. No
 /// call has added a node of the first table.
 bool IsAsWanted(const Member& member, const api::ManageCall& call) {
   return member.address == call.address && (member.role == MemberRole::kLearner) == call.learner &&

@@ -1,5 +1,6 @@
 #pragma once
-// Why a leader does not change the members: each refusal with its reason and the next step.
+// Builds the answers with which a leader refuses a membership change. Each gives the reason and the
+// operator's next step.
 
 #include <optional>
 #include <string>
@@ -11,27 +12,27 @@
 
 namespace cairn::replica {
 
-/// "db4:5001".
+/// Formats the host and the client port, such as "db4:5001".
 [[nodiscard]] std::string ClientAddressOf(const MemberAddress& address);
 
-/// Nothing if the table can take the node, or has it already as the call wants it.
+/// Returns a refusal, or nullopt if the node can be added or was already added as requested.
 [[nodiscard]] std::optional<api::Answer> RefuseToAdd(const Members& table,
                                                      const api::ManageCall& call);
-/// Nothing if the call's node may have its address and key.
+/// Returns a refusal, or nullopt if the call's node may use the requested address and key.
 [[nodiscard]] std::optional<api::Answer> RefuseAddress(const Members& table,
                                                        const api::ManageCall& call);
 
 [[nodiscard]] api::Answer RefuseUnknown(NodeId node);
-/// The member has come after the call began.
+/// Refuses to remove a member that was added after the command began.
 [[nodiscard]] api::Answer RefuseSuccessor(const Member& member);
 [[nodiscard]] api::Answer RefuseLastVoter(NodeId node);
 [[nodiscard]] api::Answer RefuseSecondChange(Slot open, const std::string& waits);
 [[nodiscard]] api::Answer RefuseBehind(NodeId node, bool linked);
 [[nodiscard]] api::Answer RefuseBeforeReadmission(NodeId forgetful);
-/// `after` is the table without the node, and `absent` are those of its voters that are not there.
+/// `after` is the table without the node, and `absent` lists its unavailable voters.
 [[nodiscard]] api::Answer RefuseWithoutQuorum(NodeId node, const Members& after,
                                               const std::vector<NodeId>& absent);
-/// A quorum needs the node, and nothing shows that the new address and key are right.
+/// Refuses to move a node that the quorum needs when nothing confirms its new address and key.
 [[nodiscard]] api::Answer RefuseUnconfirmedMove(NodeId node, NodeId leader);
 [[nodiscard]] api::Answer RefuseWithoutProofs();
 [[nodiscard]] api::Answer RefuseWithoutClusterKey(NodeId node, const std::vector<NodeId>& voters);

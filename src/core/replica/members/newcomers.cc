@@ -10,11 +10,11 @@
 namespace cairn::replica {
 namespace {
 
-/// For this time a node that waits keeps its place against other processes with its number. Otherwise
-/// the chain would name their keys in turn, and never readmit one.
+/// For this long, a waiting incarnation excludes other processes with the same node id. Otherwise
+/// the chain would name their keys in turn, and never readmit any of them.
 constexpr Micros kHoldsItsPlace = kSecond;
 
-/// Like KeyOf, but the node may be silent now. Zeros are a weak key, which no list may have.
+/// Like SignerKeyOf, but the node may be disconnected. Zeros are a weak key, invalid in any list.
 SignerKey LastKeyOf(const Core& core, NodeId node, Incarnation incarnation) {
   if (core.LifeOf(node) != incarnation) {
     return {};
@@ -26,7 +26,7 @@ SignerKey LastKeyOf(const Core& core, NodeId node, Incarnation incarnation) {
   return last != nullptr ? last->signer_key : SignerKey{};
 }
 
-/// `who`: the voters by the leader's next block.
+/// `voters` are the voters as of the leader's next block.
 bool IsAcceptableFor(const Core& core, const Request& request, const Incarnations& who) {
   return CheckIdentify(core.machine->signers(), core.log().tip() + 1, request.value, who).ok();
 }
@@ -100,7 +100,7 @@ bool Newcomers::MayReadmit(NodeId node, Incarnation incarnation, Slot kept) {
   Waiting& waiting = waiting_[node];
   if (waiting.incarnation != incarnation) {
     waiting = {incarnation};
-    kept_.clear();  // a disk may have been put back since
+    kept_.clear();  // A disk may have been restored since.
   }
   waiting.fit_at = core_.now;
   const SignerList& named = core_.machine->signers();
@@ -112,7 +112,7 @@ bool Newcomers::MayReadmit(NodeId node, Incarnation incarnation, Slot kept) {
   } else if (IsNamingSigners(core_)) {
     may = false;
   } else if (!named.signers.contains(node) || named.signers.at(node).key != key) {
-    // It waits only if Replica::ProposeSigners will name the key.
+    // The node waits only if Replica::ProposeSigners will name its key.
     may = !named.signers.contains(node) || key == SignerKey{} ||
           chain::IsRecovery(1, named.signers.size()) ||
           !RequestToName(core_, {{node, {members.incarnations().at(node), key}}});
@@ -157,7 +157,7 @@ void Newcomers::Run() {
   const Slot last = core_.machine->signers().last;
   for (const NodeId node : core_.election.peers()) {
     if (core_.election.Heard(node, core_.now) && !Keeps(node, core_.election.IncarnationOf(node))) {
-      // The answer is the first head that it has kept beyond `last`.
+      // The peer answers with the first head that it has kept beyond `last`.
       core_.Send(node, AskHead{core_.machine->applied() + 1, last});
     }
   }

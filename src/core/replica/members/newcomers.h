@@ -1,12 +1,13 @@
 #pragma once
-// Nodes that wait for their readmission, as the leader sees them.
+// Tracks, at the leader, the nodes that wait for readmission, and builds lists of signers.
 //
-// A cluster that serves must be able to prove, so a node gets its vote only when verifiers can be led
-// to its key. First the chain names the new key, under the incarnation that still has the vote. Then
-// the others sign a head that covers this list, and keep it. Once a majority has kept it, the node is
-// readmitted: now each majority of the voters has enough known keys, and one of them has the head.
+// A serving cluster must be able to issue proofs, so a node regains its vote only when verifiers
+// can reach its new key. First the chain names the key, under the incarnation that still has the
+// vote. Then the other nodes sign a head that covers this list, and keep it. Once a majority has
+// kept the head, the node is readmitted: every majority of the voters then has enough known keys,
+// and a member that has the head.
 //
-// The signatures may never come, because keys are lost. So no node waits longer than kLongestWait.
+// If keys are lost, the signatures never come, so no node waits longer than kMaxWait.
 
 #include <map>
 #include <optional>
@@ -15,47 +16,46 @@
 
 namespace cairn::replica {
 
-/// The key with which that incarnation of the node signs; zeros if this node does not know it now.
+/// Returns the incarnation's signing key, or zeros unless that incarnation is connected.
 [[nodiscard]] SignerKey KeyOf(const Core& core, NodeId node, Incarnation incarnation);
-/// Whether the log has a list of signers that is not applied yet.
 [[nodiscard]] bool IsNamingSigners(const Core& core);
-/// The kIdentify request, unless acceptors would refuse it in the leader's next block.
+/// Returns the kIdentify request, or nullopt if acceptors would refuse it in the next block.
 [[nodiscard]] std::optional<Request> IfAcceptable(const Core& core, Request request);
-/// The same for the list of version 2 that names these signers.
+/// Builds a version 2 list of these signers. Returns nullopt if acceptors would refuse it.
 [[nodiscard]] std::optional<Request> RequestToName(const Core& core, const Signers& named);
-/// The list of version 3 that is due (M3): all of these voters whose keys this node knows. Nothing if
-/// those are the nodes of the applied list, or if the chain names no signers.
+/// M3: builds a version 3 list of the `voters` whose keys this node knows. Returns nullopt if the
+/// applied list has the same nodes, the chain names no signers, or acceptors would refuse it.
 [[nodiscard]] std::optional<Request> RequestToRegroup(const Core& core, const Incarnations& who);
 
 class Newcomers {
  public:
-  /// From the time when the chain names the key.
+  /// Counted from when the chain names the key.
   static constexpr Micros kLongestWait = 10 * kSecond;
 
   /// `core` is not owned.
   explicit Newcomers(Core& core) : core_(core) {}
 
-  /// Whether the leader may propose the readmission now, which R7 allows. If not, the node waits from
-  /// now on. `kept`: the size of the last head that this node has kept.
+  /// Returns whether the leader may propose the readmission now; if not, the node waits. `kept` is
+  /// the size of the last head that this node has kept. Requires: R7 allows the readmission.
   [[nodiscard]] bool MayReadmit(NodeId node, Incarnation incarnation, Slot kept);
-  /// The incarnation of the node that waits, and whose key the chain is to name.
+  /// Returns the node's incarnation that waits for the chain to name its key, if there is one.
   [[nodiscard]] std::optional<Incarnation> Of(NodeId node) const;
-  /// The sender has this head on its disk.
+  /// Records that the sender has stored this head.
   void OnKeptHead(NodeId from, Incarnation incarnation, const KeptHead& kept);
-  /// Asks who has kept the head, while somebody waits for that. Call it in each tick.
+  /// Asks the peers whether they have kept the head, while a node waits. Call it regularly.
   void Run();
 
  private:
   struct Waiting {
     Incarnation incarnation = 0;
-    Micros fit_at = 0;  // when R7 last allowed its readmission
-    Micros until = 0;   // 0: its key is not named yet
+    Micros fit_at = 0;  // When R7 last allowed the readmission.
+    Micros until = 0;   // 0 until the chain names the key.
   };
-  /// Whether that incarnation of the node has said that it keeps a head of the last list.
+  /// Whether the incarnation has reported that it keeps a head which covers the last list.
   [[nodiscard]] bool Keeps(NodeId node, Incarnation incarnation) const;
 
   Core& core_;
-  Ballot ballot_;  // in which they wait
+  Ballot ballot_;  // The ballot to which waiting_ belongs.
   std::map<NodeId, Waiting> waiting_;
   std::map<NodeId, std::pair<Incarnation, Slot>> kept_;
   Micros asked_at_ = 0;
