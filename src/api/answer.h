@@ -1,5 +1,5 @@
 #pragma once
-// The answer to a client's operation.
+// Defines Answer, a node's reply to a write, to a read of one key, and to any call that fails.
 
 #include <cstdint>
 #include <optional>
@@ -11,52 +11,50 @@
 
 namespace cairn::api {
 
-/// Why a leader refuses to change the members. Numbers are part of the protocol.
+/// Why a leader refuses a membership change. The numbers are part of the protocol.
 enum class ChangeRefusal : std::uint8_t {
   kNone = 0,
   // With Code::kUsage.
   kNoSuchMember = 1,
   kIdInUse = 2,
-  kAddressInUse = 3,  ///< Or the key.
+  kAddressInUse = 3,  ///< Another member has the address or the key.
   kBadAddress = 4,
   kTooMany = 5,
   kLastVoter = 6,
   // With Code::kUnavailable.
-  kChangeOpen = 7,
+  kChangeOpen = 7,  ///< An earlier change is not complete, or the change could not be proved.
   kNoQuorumLeft = 8,
   kReadmissionDue = 9,
   kBehind = 10,
   // With Code::kUsage.
-  kNoClusterKey = 11,  ///< In the cluster file of a voter.
+  kNoClusterKey = 11,  ///< A voter's cluster file lacks the cluster key.
   kLast = kNoClusterKey,
 };
 
-/// The answer to a request, whatever its outcome.
 struct Answer {
-  /// kFull, and kUnknownOutcome with a slot, say that the transmission which they answer did
-  /// nothing and never will. Other transmissions of the same request may have been applied.
+  /// kFull, and kUnknownOutcome with a slot, mean that this transmission had no effect and never
+  /// will. Other transmissions of the same request may have been applied.
   Code code = Code::kOk;
-  std::string message;  ///< A sentence for a person unless code is kOk.
-  Slot slot = 0;        ///< Decided at (writes), read at (reads), or known as decided (errors).
-  std::string value;    ///< Reads: the value. Transactions: their results (transaction_format.h).
+  std::string message;  ///< Human-readable; set unless `code` is kOk.
+  Slot slot = 0;        ///< The slot of the write or read; for errors, a slot known as decided.
+  std::string value;    ///< The value read, or a transaction's result (transaction_format.h).
   NodeId leader = 0;    ///< A hint: the node to ask next; 0 if unknown.
-  /// The store's: right after a write, or when a read was made. Of a read that is kCompacted: the first one
-  /// that can be read. 0: unknown.
+  /// The store's revision right after the write, or at the time of the read; 0 if unknown. If a
+  /// read fails with kCompacted, the first readable revision.
   Revision revision = 0;
-  /// Unless it is kNone, the answer is final: another node or another try at once gets the same.
+  /// Any value but kNone makes the answer final: an immediate retry at any node gets the same.
   ChangeRefusal refusal = ChangeRefusal::kNone;
   Reason reason = Reason::kNone;
 
   [[nodiscard]] Status status() const { return {code, message, reason}; }
 };
 
-/// Returns an answer with the code, message and reason of the status.
 [[nodiscard]] inline Answer AnswerOf(const Status& status) {
   return {
       .code = status.code(), .message = status.message(), .value = {}, .reason = status.reason()};
 }
 
-/// The outcome of a request, as words for a person; empty for kOk. `code` comes from the state.
+/// Returns the message for an outcome that the state machine produced; empty for kOk.
 [[nodiscard]] std::string DescribeOutcome(Code code, std::optional<Op> op = std::nullopt);
 
 }  // namespace cairn::api

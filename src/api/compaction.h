@@ -1,7 +1,7 @@
 #pragma once
-// Compaction: reads of the store as it was before a revision are over, at every node and for every
-// client. So nobody depends on a past that a node may drop one day. The chain still has it, for audits
-// (`cairn chain`, receipts), and a read or watch that had begun before goes on (RangeCall::goes_on).
+// Encodes compaction requests. A compaction ends reads below a revision at every node, so that no
+// client depends on history that a node may drop. The chain keeps that history for audits (`cairn
+// chain`, receipts), and reads and watches in progress continue (RangeCall::is_continuation).
 
 #include <optional>
 #include <string>
@@ -12,7 +12,7 @@
 
 namespace cairn::api {
 
-/// The value of a kCompact request: u64, the first revision that can still be read.
+/// Returns the value of a kCompact request: the first revision that stays readable, as u64.
 [[nodiscard]] inline std::string EncodeCompaction(Revision revision) {
   return Writer().U64(revision).Take();
 }

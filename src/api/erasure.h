@@ -1,14 +1,14 @@
 #pragma once
-// After `cairn prune`, each node erases the pruned values from its files. It reports on that in the notes of
-// its status (status_report.h), which begin as follows.
+// After `cairn prune`, each node erases the pruned values from its files. These are the prefixes of
+// the status notes (status_report.h) in which it reports on the erasure.
 
 #include <string_view>
 
 namespace cairn::api {
 
-/// The erasure is under way. The files follow; the text changes as the node makes progress.
+/// The erasure is in progress. A list of files follows, which changes as the node advances.
 inline constexpr std::string_view kErasingNote = "is erasing pruned values from ";
-/// The node can't erase some files. These follow, with the next step.
+/// The node can't erase some files. Their list follows, with advice for the operator.
 inline constexpr std::string_view kLeftoverNote = "may still have pruned values in ";
 
 }  // namespace cairn::api

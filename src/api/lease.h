@@ -1,6 +1,6 @@
 #pragma once
-// Leases: keys that vanish when nobody keeps them alive. Grant and revoke are requests of the chain
-// (kLease, kRevoke). A keep-alive is none: the leader remembers it (core/replica/leases/lease_clock.h).
+// A lease deletes its keys unless a client renews it. Grants and revokes are requests in the chain
+// (kLease, kRevoke). Renewals stay in the leader's memory (core/replica/leases/lease_clock.h).
 
 #include <cstdint>
 #include <optional>
@@ -12,50 +12,50 @@
 
 namespace cairn::api {
 
-/// A random number, not 0.
+/// A random, nonzero number.
 using LeaseId = std::uint64_t;
 
-/// Seconds that a lease may live without a keep-alive.
+/// Bounds on a lease's time to live.
 inline constexpr std::uint32_t kMinLeaseSeconds = 1;
 inline constexpr std::uint32_t kMaxLeaseSeconds = 365 * 24 * 3600;
-/// Leases in one answer: 1 MiB has room for them.
+/// The most leases in one answer; their encoding fits into 1 MiB.
 inline constexpr std::size_t kMostListedLeases = 50'000;
 
-/// The value of a kLease request: u64 id | u32 seconds. Of a kRevoke request: u64 id | u64 slot of the
-/// grant that is meant, 0: any.
+/// The value of a kLease request: u64 id | u32 seconds.
 struct LeaseGrant {
   LeaseId id = 0;
   std::uint32_t seconds = 0;
 };
 [[nodiscard]] std::string EncodeGrant(const LeaseGrant& grant);
 [[nodiscard]] std::optional<LeaseGrant> DecodeGrant(std::string_view bytes);
+/// The value of a kRevoke request: u64 id | u64 granted.
 struct LeaseEnd {
   LeaseId id = 0;
-  Slot granted = 0;
+  Slot granted = 0;  ///< The slot of the grant to revoke; 0 matches any.
 
   friend bool operator==(const LeaseEnd&, const LeaseEnd&) = default;
 };
 [[nodiscard]] std::string EncodeRevoke(const LeaseEnd& end);
 [[nodiscard]] std::optional<LeaseEnd> DecodeRevoke(std::string_view bytes);
 
-/// Asks the leader how long a lease still lives, after it has renewed it if `renew`. Id 0 asks for all
-/// leases and renews none.
+/// Asks the leader for a lease's remaining time, after renewing the lease if `renew` is set. Id 0
+/// lists all leases and renews none.
 struct LeaseCall {
   LeaseId id = 0;
   bool renew = false;
-  Author owner =
-      {};  ///< Between nodes: there are only the leases of this author; none: there are all.
+  /// Between nodes: if set, only this author's leases are visible.
+  Author owner = {};
 
   friend bool operator==(const LeaseCall&, const LeaseCall&) = default;
 };
 struct LeaseState {
   LeaseId id = 0;
-  std::uint32_t seconds = 0;  ///< As granted.
-  Micros left = 0;            ///< Until it ends, unless it is kept alive.
+  std::uint32_t seconds = 0;  ///< The granted time to live.
+  Micros left = 0;            ///< Time until expiry.
 
   friend bool operator==(const LeaseState&, const LeaseState&) = default;
 };
-/// The value of the answer: u64 id | u32 seconds | u64 left each. Empty: there is no such lease.
+/// Encodes the answer to a LeaseCall: u64 id | u32 seconds | u64 remaining for each lease found.
 [[nodiscard]] std::string EncodeLeases(const std::vector<LeaseState>& leases);
 [[nodiscard]] std::vector<LeaseState> DecodeLeases(std::string_view bytes);
 

@@ -7,8 +7,8 @@
 
 namespace cairn::api {
 
-/// An id that cairn and clients of etcd spell alike. These take an id for a signed number, and leave
-/// out leading zeros in the key of a lock: so the first of its 16 digits is 1 to 7.
+/// Maps a random number to an id that cairn and etcd's clients spell alike. Those clients treat ids
+/// as signed and omit leading zeros in lock keys, so the first of the 16 hex digits is 1 to 7.
 [[nodiscard]] constexpr LeaseId LeaseIdFrom(std::uint64_t random) {
   constexpr LeaseId kFirst = LeaseId{1} << 60U;
   return kFirst + random % (7 * kFirst);

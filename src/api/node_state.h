@@ -1,6 +1,6 @@
 #pragma once
-// The role of a node and the states of its links, as a status report shows them. The protocol and
-// the JSON carry their names.
+// Defines a node's role and the states of its links, as a status report shows them. The protocol
+// and JSON carry their names.
 
 #include <algorithm>
 #include <array>

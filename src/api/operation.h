@@ -1,6 +1,6 @@
 #pragma once
-// The table of operations: what a request may ask for. A new operation needs a row here, a case in
-// the state machine (core/kv/state_machine.cc) and a verb (cli).
+// Describes and validates the operations that a request can carry. A new operation needs a row in
+// operation.cc, a case in core/kv/state_machine.cc and a command in cli/.
 
 #include <optional>
 #include <string>
@@ -13,34 +13,34 @@ namespace cairn::api {
 
 struct OperationRow {
   Op op;
-  std::string_view name;     ///< What a person types and reads, and the "op" of JSON.
-  bool of_clients;           ///< False: the cluster's own; no client may ask for it.
-  bool has_key;              ///< False: its key is empty.
-  bool has_value;            ///< False: its value is empty.
-  Slot first;                ///< The first slot at which it may stand.
-  std::optional<Slot> last;  ///< The last such slot, inclusive; nothing: there is none.
+  std::string_view name;     ///< Shown to users, and the "op" field in JSON.
+  bool of_clients;           ///< False if only the cluster itself may issue it.
+  bool has_key;              ///< False if the request's key must be empty.
+  bool has_value;            ///< False if the request's value must be empty.
+  Slot first;                ///< The first slot at which it may appear.
+  std::optional<Slot> last;  ///< The last such slot, inclusive, if there is one.
 };
 
-/// Null if this program does not know the operation.
+/// Returns null if this release does not know the operation.
 [[nodiscard]] const OperationRow* FindOperation(Op op);
-/// The value of such a request is a transaction (api/transaction_format.h).
+/// Returns true if the request's value is an encoded transaction (api/transaction_format.h).
 [[nodiscard]] bool IsTransaction(Op op);
 [[nodiscard]] bool IsDelete(Op op);
-/// "put"; "op 9" if this program does not know it.
+/// Returns a name such as "put", or "op 9" if this release does not know the operation.
 [[nodiscard]] std::string NameOf(Op op);
 
-/// What a request costs those who apply it, beyond its own size, as bytes of a block: a transaction
-/// may read far more than it says.
+/// Estimates the cost of applying a request beyond its own size, in bytes of a block. A small
+/// transaction may read a lot of data.
 [[nodiscard]] std::size_t LoadOf(const Request& request);
 
-/// Usage if a key is empty or over its limit (base/common/limits.h).
+/// Returns kUsage if the key is empty or too long (base/common/limits.h).
 [[nodiscard]] Status CheckKey(std::string_view key);
-/// Usage if the value of an operation without a key has not the form that it needs.
+/// Returns kUsage if the value of a keyless operation, such as a transaction, is malformed.
 [[nodiscard]] Status CheckBody(Op op, std::string_view value);
-/// Whether a client may ask for this. Usage if the key or the value breaks a limit, or if the
-/// operation takes no value; Denied if the operation is not for clients.
+/// Validates a client's operation. Returns kDenied if it is unknown or not for clients, and kUsage
+/// if the key or value is too long, malformed, or not allowed for the operation.
 [[nodiscard]] Status CheckOperation(Op op, std::string_view key, std::string_view value);
-/// The same for a request, which must also name its session: otherwise Usage.
+/// Like CheckOperation, but also returns kUsage if the client id or the sequence number is 0.
 [[nodiscard]] Status CheckRequest(const Request& request);
 
 }  // namespace cairn::api

@@ -11,7 +11,7 @@ namespace cairn::api {
 namespace {
 
 std::string Shown(std::string_view key) {
-  constexpr std::size_t kShown = 64;  // a long key would hide the reason
+  constexpr std::size_t kShown = 64;  // A longer key would bury the reason in the message.
   return "\"" + Printable(key, kShown) + (key.size() > kShown ? "…\"" : "\"");
 }
 
@@ -60,7 +60,7 @@ Status CheckSpan(const Caller& caller, const KeySpan& span) {
   return CheckKeys(caller, "a transaction with", span.from, span.to.value_or(KeyAfter(span.from)));
 }
 
-/// All comparisons and both branches: what is not done tells something, too.
+/// Checks read access for all comparisons and both branches: a branch not taken leaks data, too.
 Status CheckParts(const Caller& caller, const Transaction& transaction) {
   for (const Compare& compare : transaction.compares) {
     CAIRN_RETURN_IF_ERROR(CheckSpan(caller, compare.keys));
@@ -112,8 +112,8 @@ Status CheckPut(const Caller& caller, const TxnPut& put, bool is_absent) {
                                                 : " without the condition that it is absent"));
 }
 
-/// Checks the puts and deletes. `absent` has the keys that the enclosing transactions have found absent.
-/// Comparisons see the store before the first operation, which suffices because no run puts a key twice.
+/// Checks the puts and deletes. `absent` lists the keys that enclosing transactions found absent.
+/// Comparisons see the store before the first operation, which suffices as no key is put twice.
 Status CheckWrites(const Caller& caller, const Transaction& transaction,
                    std::vector<std::string_view> absent = {}) {
   const std::size_t inherited = absent.size();
@@ -138,7 +138,6 @@ Status CheckWrites(const Caller& caller, const Transaction& transaction,
   return Status::Ok();
 }
 
-/// The permission for each kind of call.
 class Judge {
  public:
   explicit Judge(const Caller& caller) : caller_(caller) {}
@@ -160,14 +159,14 @@ class Judge {
   }
   Status operator()(const ChainCall& /*call*/) const { return Status::Ok(); }
   Status operator()(const BackupCall& /*call*/) const { return NeedAllKeys("a backup"); }
-  /// A head alone shows only how many blocks there are.
+  /// A head alone reveals only the number of blocks.
   Status operator()(const HeadCall& call) const {
     if (call.entries && !call.recover) {
       return CheckKeys(caller_, "a proof of", call.entries->from, call.entries->to);
     }
     return call.recover ? NeedAdmin("a recovery of the keys") : Status::Ok();
   }
-  /// Whether the caller may see the request (MaySee) shows when the node has found it.
+  /// The node checks MaySee later, once it has found the request.
   Status operator()(const ReceiptCall& call) const {
     return call.key.empty() ? Status::Ok() : CheckKey("a receipt of", call.key);
   }

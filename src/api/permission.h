@@ -1,6 +1,6 @@
 #pragma once
-// What a client may ask for. Its key says who it is (config/cluster.h has the table of clients), and
-// the node that takes a call decides.
+// Decides which calls a client may make. The client's key identifies it (config/cluster.h has the
+// table of clients), and the node that receives a call checks the permission.
 
 #include <cstdint>
 #include <string>
@@ -14,24 +14,24 @@
 namespace cairn::api {
 
 enum class Role : std::uint8_t {
-  kReader,  ///< Reads keys, watches them, and sees status and trace.
-  kWriter,  ///< The same, and changes keys and leases.
-  kAdmin,   ///< Everything: faults, and reloading the clients, too.
+  kReader,  ///< Reads and watches keys, and sees the status and the trace.
+  kWriter,  ///< Also changes keys and leases.
+  kAdmin,   ///< Also manages the cluster, injects faults and reloads the clients.
 };
-/// "reader", "writer" or "admin".
+/// Returns "reader", "writer" or "admin".
 [[nodiscard]] std::string_view NameOf(Role role);
 
 struct Caller {
   std::string name;
   Role role = Role::kReader;
-  /// Readers and writers have access to the keys that begin with one of these; see is_limited().
+  /// Limits a reader or writer to the keys with one of these prefixes; see is_limited().
   std::vector<std::string> prefixes = {};
   Author author = {};
-  Hash token = {};  ///< SHA-256 of what proves over HTTP who it is; zero: it has no access there.
-  std::vector<std::string> read_prefixes = {};    ///< It may also read these keys.
-  std::vector<std::string> append_prefixes = {};  ///< It may also read these, and create them.
+  Hash token = {};  ///< SHA-256 of the caller's HTTP token; zero if it has no token.
+  std::vector<std::string> read_prefixes = {};    ///< Further keys that it may only read.
+  std::vector<std::string> append_prefixes = {};  ///< Further keys that it may read and create.
 
-  /// A caller without any list of prefixes has access to all keys.
+  /// Returns false if all three prefix lists are empty, which gives access to all keys.
   [[nodiscard]] bool is_limited() const {
     return !prefixes.empty() || !read_prefixes.empty() || !append_prefixes.empty();
   }
@@ -41,25 +41,25 @@ struct Caller {
   friend bool operator==(const Caller&, const Caller&) = default;
 };
 
-/// Whether the caller may read the keys from `from` on and before `to` (empty: to the end).
-/// That takes one prefix that covers them all.
+/// Returns true if the caller may read [from, to), where an empty `to` means no upper bound. A
+/// single prefix must cover the whole range.
 [[nodiscard]] bool Covers(const Caller& caller, const std::string& from, const std::string& to);
-/// Like Covers, for overwriting and deleting. It does not check the role.
+/// Like MayRead, for overwriting and deleting. Does not check the role.
 [[nodiscard]] bool MayChange(const Caller& caller, const std::string& from, const std::string& to);
 
-/// Turns an unconditional write that puts keys under the caller's `append_prefixes` into a transaction on
-/// the condition that these keys are absent. Returns whether it has changed the request.
+/// Turns an unconditional write that puts keys under the caller's `append_prefixes` into a
+/// transaction that requires these keys to be absent. Returns true if it changed the request.
 bool AddAppendConditions(const Caller& caller, Request* request);
 
-/// Denied, with a sentence that names the caller, what was asked, and what he may do. A put under
-/// `append_prefixes` is allowed only if it is conditional on the absence of its key.
+/// Returns kDenied, with a message that names the caller, the call and the caller's rights, if the
+/// call is not allowed. A put under `append_prefixes` must be conditional on its key being absent.
 [[nodiscard]] Status CheckPermission(const Caller& caller, const CallBody& call);
 
-/// Whether the request uses a lease that exists: who has prefixes has only his own ones.
+/// Returns true if the request refers to an existing lease. Limited callers may only use their own.
 [[nodiscard]] bool NamesLease(const Request& request);
 
-/// Whether the caller may see this request of the chain: all of its keys are his, or the lease that it
-/// grants or ends. What the cluster itself has written is for everybody.
+/// Returns true if the caller may see this request in the chain: it may read all of the request's
+/// keys, or is the author of a keyless request. Everybody may see the cluster's own requests.
 [[nodiscard]] bool MaySee(const Caller& caller, const Request& request);
 
 }  // namespace cairn::api

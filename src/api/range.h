@@ -1,5 +1,5 @@
 #pragma once
-// Entries of the store, and ranges of them: the call and its reply.
+// Defines the entries of the store, and the call and the reply that read a range of them.
 
 #include <cstdint>
 #include <string>
@@ -9,33 +9,32 @@
 
 namespace cairn::api {
 
-/// A key and what the store holds under it.
+/// A key with its value and metadata.
 struct Entry {
   std::string key = {};
   std::string value = {};
-  Slot slot = 0;              ///< Of the block that last wrote it.
-  Revision revision = 0;      ///< At which it was last written (etcd: mod_revision).
-  Revision created = 0;       ///< At which it was created (etcd: create_revision).
-  std::uint64_t version = 0;  ///< Number of puts since then: 1 after the first one.
-  std::uint64_t lease = 0;    ///< 0: none.
-  // Only of older versions and of changes:
-  Micros time = 0;     ///< Of that block.
-  Author author = {};  ///< Who wrote it.
+  Slot slot = 0;              ///< The block that last wrote the key.
+  Revision revision = 0;      ///< The revision of the last write (etcd: mod_revision).
+  Revision created = 0;       ///< The revision of the creation (etcd: create_revision).
+  std::uint64_t version = 0;  ///< Number of puts since the creation, starting at 1.
+  std::uint64_t lease = 0;    ///< 0 if there is none.
+  // Set only for past versions and for changes.
+  Micros time = 0;     ///< The time of the block.
+  Author author = {};  ///< The author of the write.
 
-  /// Among versions and changes: the key was deleted.
+  /// Returns true if this version or change is a delete.
   [[nodiscard]] bool deleted() const { return version == 0; }
   friend bool operator==(const Entry&, const Entry&) = default;
 };
 
-/// What a range call asks for.
 enum class View : std::uint8_t {
-  kPresent = 0,   ///< The entries as they are.
-  kAt = 1,        ///< The entries as they were at `revision`, which has been reached.
+  kPresent = 0,   ///< The current entries.
+  kAt = 1,        ///< The entries at `revision`, which the store must have reached.
   kVersions = 2,  ///< The versions of the key `from` up to `revision`, newest first.
-  kChanges = 3,   ///< What changed after `revision`, in order.
+  kChanges = 3,   ///< The changes after `revision`, in order.
 };
 
-/// Bounds, inclusive, on the revisions of the entries that a range returns. 0: no bound.
+/// Inclusive bounds on an entry's `revision` and `created`. 0 means no bound.
 struct RevisionFilter {
   Revision least = 0;
   Revision most = 0;
@@ -49,37 +48,37 @@ struct RevisionFilter {
   friend bool operator==(const RevisionFilter&, const RevisionFilter&) = default;
 };
 
-/// Asks for the keys from `from` (inclusive) to `to` (exclusive), in byte order. A reply holds a
-/// part of them; the client asks for more from RangePart::next. Each part is the state at a slot.
+/// Reads the keys in [from, to), in byte order. A reply holds one part of the range, read at a
+/// single slot. The client requests the rest from RangePart::next.
 struct RangeCall {
   std::string from = {};
-  std::string to = {};      ///< Empty: there is no upper end.
-  std::uint64_t limit = 0;  ///< Maximum number of entries; 0: the caller sets no limit.
-  bool keys_only = false;   ///< The values are left out.
-  bool count_only = false;  ///< Only RangePart::count is wanted.
-  bool stale = false;       ///< Read what this node has, possibly old; otherwise linearizable (R9).
+  std::string to = {};      ///< Empty means no upper bound.
+  std::uint64_t limit = 0;  ///< Maximum number of entries; 0 means no limit.
+  bool keys_only = false;
+  bool count_only = false;  ///< Returns only RangePart::count.
+  bool stale = false;       ///< Reads the node's local state; otherwise linearizable (R9).
   View view = View::kPresent;
   Revision revision = 0;      ///< See View.
-  std::uint32_t place = 0;    ///< kChanges: leave out so many changes of the next revision.
-  std::uint32_t wait_ms = 0;  ///< kChanges: how long to wait for the first one.
-  /// The caller continues from a part that it has. What was compacted since then does not end it. With
-  /// kPresent: it will continue from this part, even if the limit ends it.
+  std::uint32_t place = 0;    ///< kChanges: skips this many changes of the next revision.
+  std::uint32_t wait_ms = 0;  ///< kChanges: how long to wait for the first change.
+  /// The call continues an earlier read, so a compaction since then does not fail it. With
+  /// kPresent, the caller will continue from this part even if the limit ends it. Proto: `goes_on`.
   bool goes_on = false;
-  /// kChanges: RangePart::previous is wanted.
+  /// kChanges: fills RangePart::previous.
   bool with_previous = false;
-  /// kPresent and kAt: other keys are counted, but not returned, and `limit` does not count them.
+  /// kPresent and kAt: entries that don't match appear in `count`, but don't use up `limit`.
   RevisionFilter filter = {};
-  /// kPresent and kAt: the part does not end at the limit, but goes on counting. If it has a `next` and
-  /// `limit` entries, the caller counts the rest with `count_only`.
+  /// kPresent and kAt: keeps counting keys beyond the limit. If the part has `limit` entries and a
+  /// `next`, the caller counts the rest with `count_only`.
   bool counts_rest = false;
-  /// kPresent and kAt: the range has only the keys of this lease; 0: it has all. A client with
-  /// prefixes may name any range, and gets those of its keys that lie in it.
+  /// kPresent and kAt: if not 0, selects only the keys of this lease. A client that is limited to
+  /// prefixes may then name any range, and gets only the keys that it may read.
   std::uint64_t lease = 0;
-  /// kPresent: an encoded transaction without puts and deletes, which the node runs instead of reading the
-  /// range. The reply is an Answer, as for a write.
+  /// kPresent: an encoded read-only transaction, which the node runs instead of reading the range.
+  /// The reply is an Answer, as for a write.
   std::string transaction = {};
-  /// kAt: only these keys of the range are read, in this order. RangePart::count tells how many of them the
-  /// reply covers. Only the node's own ports can set this field; the client protocol lacks it.
+  /// kAt: reads only these keys of the range, in this order. RangePart::count is the number that
+  /// the reply covers. Only the node's own ports can set this field; the client protocol lacks it.
   std::vector<std::string> keys = {};
 };
 inline constexpr std::uint32_t kMostWaitMs = 60'000;
@@ -87,25 +86,24 @@ inline constexpr std::uint32_t kMostWaitMs = 60'000;
 struct RangePart {
   std::vector<Entry> entries = {};
   std::uint64_t count = 0;  ///< Number of keys that this part covers.
-  std::string next = {};    ///< Where the rest begins; empty: there is none.
-  Slot slot = 0;            ///< The slot at which it was read,
-  /// and the store's revision there. kVersions: continue below this one, unless it is 0. kChanges:
-  /// all changes up to this one were sent,
+  std::string next = {};    ///< The start key of the next part; empty at the end of the range.
+  Slot slot = 0;            ///< The slot at which the part was read.
+  /// The store's revision at `slot`. kVersions: the revision of the next call; 0 at the end.
+  /// kChanges: the last revision whose changes were all sent.
   Revision revision = 0;
-  std::uint32_t place = 0;  ///< and so many changes of the next one.
-  Revision compacted = 0;   ///< The first revision that can be read; 0: all can (api/compaction.h).
-  /// kChanges with `with_previous`: what each entry has replaced; one without a key if it has
-  /// replaced nothing.
+  std::uint32_t place = 0;  ///< kChanges: the changes of the next revision that were covered.
+  Revision compacted = 0;   ///< The first readable revision (api/compaction.h); 0: all are.
+  /// kChanges with `with_previous`: the version that each entry replaced; an empty key if none.
   std::vector<Entry> previous = {};
 };
 
-/// Whether a node whose store is at revision `reached` must find a read point (R9) before it serves the
-/// call. Changes that come late are still the next ones, and a revision that was reached never changes.
+/// Returns true if a node at revision `reached` needs a read point (R9) to serve the call. Changes
+/// need none, as late ones are still in order; nor does a reached revision, which never changes.
 [[nodiscard]] bool NeedsReadPoint(const RangeCall& call, Revision reached);
 
-/// The first key after all that begin with the prefix; empty: there is none.
+/// Returns the first key after all keys with the prefix; empty if there is none.
 [[nodiscard]] std::string EndOfPrefix(std::string prefix);
-/// The first key after `key`.
+/// Returns the first key after `key`.
 [[nodiscard]] inline std::string KeyAfter(const std::string& key) { return key + '\0'; }
 
 }  // namespace cairn::api

@@ -1,5 +1,5 @@
 #pragma once
-// Whether a node can do its work now: what /readyz answers, and what systemd is told.
+// Decides whether a node is ready to serve, for /readyz and for systemd's notification.
 
 #include <string>
 #include <string_view>
@@ -9,11 +9,11 @@
 
 namespace cairn::api {
 
-/// Slots. Under load a follower is normally some blocks behind the slots that it hears of.
+/// The lag that still counts as caught up. Under load a follower is normally a few blocks behind.
 inline constexpr Slot kNewsBehind = 64;
 
-/// A node whose loop has not come by for so long, as in a sync that hangs, serves nobody. What it last
-/// said of itself no longer counts.
+/// A node whose event loop stalls for this long, as in a hung sync, serves nobody, and its last
+/// status report is no longer valid.
 inline constexpr Micros kLoopHangs = 3 * kSecond;
 
 inline constexpr std::string_view kDisputedState =
@@ -22,13 +22,13 @@ inline constexpr std::string_view kDisputedState =
 
 struct ReadinessCheck {
   std::string_view name;
-  std::string problem;  ///< A sentence; empty: the check is passed.
+  std::string problem;  ///< Empty if the check passed.
 };
 
-/// The checks, in the order in which a node passes them when it starts: "member", "quorum",
+/// Returns the checks in the order in which a starting node passes them: "member", "quorum",
 /// "caught-up", "writes", "state".
 [[nodiscard]] std::vector<ReadinessCheck> CheckReadiness(const StatusReport& report);
-/// The first problem; empty: the node is ready.
+/// Returns the problem of the first failed check; empty if the node is ready.
 [[nodiscard]] std::string WhyNotReady(const StatusReport& report);
 
 }  // namespace cairn::api

@@ -18,7 +18,7 @@ std::string AndFull(const Situation& situation) {
 }
 
 std::string DescribeForming(const Situation& situation) {
-  // A member whose directory was deleted can't tell its start from a first one.
+  // A member whose directory was deleted can't distinguish its restart from a first start.
   if (situation.connected < QuorumOf(situation.nodes)) {
     return "node " + std::to_string(situation.node) +
            " has no blocks, and hears too few nodes to know whether the cluster exists; forming a "

@@ -1,6 +1,6 @@
 #pragma once
-// The situation of a node, as facts. Describe turns them into the sentence that a person reads in
-// `status` and when a request is refused.
+// Holds a node's condition as plain data. Describe formats it as the message that users see in
+// `cairn status` and when a request is refused.
 
 #include <cstddef>
 #include <cstdint>
@@ -14,76 +14,76 @@
 
 namespace cairn::api {
 
-/// Full disks, and what they mean for clients.
+/// The nodes whose disks are full, and the effect on clients.
 struct FullDisks {
   enum class Effect : std::uint8_t {
     kNoWrites,   ///< Writes are refused.
-    kReadsOnly,  ///< The same at the leader: reads go on.
+    kReadsOnly,  ///< Writes are refused, but this node leads and still serves reads.
     kStuck,      ///< Blocks that were in flight when the leader changed do not fit on the disks.
   };
-  std::vector<NodeId> nodes;  ///< Ascending; empty: none is full.
+  std::vector<NodeId> nodes;  ///< Ascending; empty if no disk is full.
   Effect effect = Effect::kNoWrites;
 };
 
 /// The links of a node that carry heartbeats but no blocks (core/replica/stuck_links.h).
 struct StuckLinks {
   NodeId node = 0;
-  std::vector<NodeId> senders = {};    ///< Their blocks do not arrive at the node.
-  std::vector<NodeId> receivers = {};  ///< The node's blocks do not arrive at these.
+  std::vector<NodeId> senders = {};    ///< Peers whose blocks do not reach the node.
+  std::vector<NodeId> receivers = {};  ///< Peers that the node's blocks do not reach.
 
-  /// The nodes at the other ends.
+  /// Returns the union of `senders` and `receivers`.
   [[nodiscard]] std::set<NodeId> Peers() const;
   friend bool operator==(const StuckLinks&, const StuckLinks&) = default;
 };
 
 struct Situation {
   enum class Kind : std::uint8_t {
-    kTooOld,            ///< Its program does not run the cluster version.
-    kRemoved,           ///< It is no member any more, since the slot `removed`.
-    kJoining,           ///< It has no vote yet, or its blocks do not name it yet.
-    kInstalling,        ///< It fetches a checkpoint, because the blocks that it lacks are pruned.
+    kTooOld,            ///< The node's release does not support the cluster version.
+    kRemoved,           ///< It was removed from the cluster at the slot `removed`.
+    kJoining,           ///< It has no vote yet, or its chain does not list it yet.
+    kInstalling,        ///< It fetches a checkpoint, as the blocks that it lacks are pruned.
     kLostChain,         ///< It was a member of a formed cluster and has no chain.
-    kOtherEra,          ///< It has no majority, and `other` is of another era.
-    kNotHeeded,         ///< A peer says that the chain has replaced it for good.
-    kDoubted,           ///< `other` remembers more of it than it does itself (R7).
+    kOtherEra,          ///< It has no majority, and `other` belongs to another era.
+    kNotHeeded,         ///< A peer reports that the chain has permanently replaced it.
+    kDoubted,           ///< `other` suspects that it has lost durable state (R7).
     kReplaced,          ///< The chain names another incarnation of it.
     kEmpty,             ///< It has no blocks, and a peer has decided ones.
     kBlockOneOpen,      ///< It has block 1 and does not know whether it is decided.
-    kForming,           ///< Neither it nor a peer that it hears has a decided block.
+    kForming,           ///< Neither it nor a connected peer has a decided block.
     kNoMajority,        ///< Too few nodes are connected.
-    kMajorityForgot,    ///< Too few of the connected nodes still know the chain.
-    kNoBallotLeft,      ///< It promised the last ballot that there can be.
-    kLeaderOutOfReach,  ///< Its neighbours hear a leader.
-    kHung,              ///< Its disk does not finish a table file (core/replica/backpressure.h).
+    kMajorityForgot,    ///< Too few of the connected voters still have their data.
+    kNoBallotLeft,      ///< It has promised the highest possible ballot.
+    kLeaderOutOfReach,  ///< Its peers reach a leader, but it does not.
+    kHung,              ///< A table file write hangs (core/replica/backpressure.h).
     kStuckLinks,        ///< Its blocks reach no quorum, or the leader's blocks do not reach it.
     kNoLeader,
-    kLed,  ///< By `other`, which may be the node itself.
+    kLed,  ///< `other` leads; that may be the node itself.
   };
   Kind kind = Kind::kNoLeader;
   NodeId node = 0;
   NodeId other = 0;
-  std::size_t nodes = 0;          ///< The voters of the cluster.
-  std::size_t connected = 0;      ///< Of those, the node itself included.
-  std::vector<NodeId> missing;    ///< Not connected.
-  std::vector<NodeId> forgetful;  ///< Connected nodes that have lost what they knew.
-  FullDisks full;                 ///< Empty if writes can go on nevertheless.
-  ClusterVersion speaks = 0;      ///< kTooOld: the greatest version that its program runs,
-  ClusterVersion needed = 0;      ///< and the one that it has met.
+  std::size_t nodes = 0;
+  std::size_t connected = 0;      ///< Connected voters, including the node itself.
+  std::vector<NodeId> missing;    ///< Voters that are not connected.
+  std::vector<NodeId> forgetful;  ///< Connected voters that have lost their data.
+  FullDisks full;                 ///< Empty unless full disks block writes.
+  ClusterVersion speaks = 0;      ///< kReleaseTooOld: the highest that the node supports.
+  ClusterVersion needed = 0;      ///< kReleaseTooOld: the version that the cluster runs.
   Slot removed = 0;
   StuckLinks stuck = {};
 };
 
-/// A cluster that serves and can't prove (core/replica/proofs/heads.h): its members, by what
-/// became of the keys that verifiers know of them.
+/// Describes a cluster that serves requests but can't sign heads (core/replica/proofs/heads.h).
+/// Groups the signers by whether they still have the key that verifiers know.
 struct LostProofs {
-  std::vector<NodeId> same;    ///< They have that key: no majority.
-  std::vector<NodeId> other;   ///< They have another one.
-  std::vector<NodeId> silent;  ///< Nobody knows.
+  std::vector<NodeId> same;  ///< Fewer than a majority.
+  std::vector<NodeId> other;
+  std::vector<NodeId> silent;  ///< Their current key is unknown.
 
   friend bool operator==(const LostProofs&, const LostProofs&) = default;
 };
 
-/// The beginning of the note about lost proofs.
+/// The prefix of the status note about lost proofs.
 inline constexpr std::string_view kNoProofs = "NO PROOFS: ";
 
 [[nodiscard]] std::string Describe(const LostProofs& lost);
@@ -91,7 +91,7 @@ inline constexpr std::string_view kNoProofs = "NO PROOFS: ";
 /// Returns an empty string if no link is stuck.
 [[nodiscard]] std::string Describe(const StuckLinks& links);
 [[nodiscard]] std::string Describe(const Situation& situation);
-/// Returns the other node that the situation is about, or 0 if there is none or several.
+/// Returns the other node that the condition concerns, or 0 if there is none or several.
 [[nodiscard]] NodeId PeerOf(const Situation& situation);
 
 }  // namespace cairn::api

@@ -1,6 +1,6 @@
 #pragma once
-// The events of a node, for people who watch it (`trace`): plain data that nodes keep and send, and
-// the sentences that people read. The terms are those of core/paxos/rules.h.
+// Defines the events that `cairn trace` shows: plain data that nodes record and send, and its
+// formatting as text. core/paxos/rules.h explains the terms.
 
 #include <cstddef>
 #include <cstdint>
@@ -14,22 +14,23 @@
 
 namespace cairn::api {
 
-/// Kinds of events, a bit each.
-inline constexpr std::uint32_t kTracePeers = 1;   ///< Who leads, and what nodes ask of each other.
+/// Bit flags that select kinds of events.
+inline constexpr std::uint32_t kTracePeers = 1;   ///< Elections and other peer messages.
 inline constexpr std::uint32_t kTraceBlocks = 2;  ///< Blocks: proposed, accepted, decided, fetched.
-inline constexpr std::uint32_t kTraceDisk = 4;    ///< What became durable.
+inline constexpr std::uint32_t kTraceDisk = 4;    ///< Syncs to disk.
 inline constexpr std::uint32_t kTraceHeartbeats = 8;
-/// What the page's timeline needs besides: writes, replies, the node's state, and the `detail` of other
-/// events. It contains keys and values. People can't select it, and released clients don't ask for it.
+/// Extra data for the web page's timeline: writes, replies, the node's state, and the `detail` of
+/// other events. Contains keys and values. Users can't select it; released clients don't request
+/// it.
 inline constexpr std::uint32_t kTraceReplay = 16;
-/// Heartbeats are traced only if they are named.
+/// Excludes heartbeats, which are traced only on request.
 inline constexpr std::uint32_t kTraceAll = kTracePeers | kTraceBlocks | kTraceDisk;
 
-/// Parses "peers", "blocks", "disk", "heartbeats" and "all", as separate words or separated by
-/// commas. No words mean all. Usage if there is an unknown word.
+/// Parses "peers", "blocks", "disk", "heartbeats" and "all", as separate arguments or separated by
+/// commas. No arguments mean "all". Returns kUsage for an unknown name.
 [[nodiscard]] Result<std::uint32_t> ParseTraceKinds(const std::vector<std::string>& words);
 
-/// Why a node refused what a message asked for, with the rule (core/paxos/rules.h).
+/// Why a node refused a peer's message, with the rule that applies (core/paxos/rules.h).
 enum class Refusal : std::uint8_t {
   kNone,
   kPromisedMore,  ///< R1
@@ -42,7 +43,7 @@ enum class Refusal : std::uint8_t {
   kLast = kOtherBallot,
 };
 
-/// The messages between nodes, by name, and the events within a node.
+/// The messages between nodes and the events within a node. The numbers are part of the protocol.
 enum class TraceVerb : std::uint8_t {
   kHeartbeat,
   kPrepare,
@@ -66,12 +67,12 @@ enum class TraceVerb : std::uint8_t {
   kKeptHead,
   kDecided,
   kSynced,
-  // How many more events of a kind came than are kept.
+  // Summaries that count the events of a kind that were dropped.
   kMorePeers,
   kMoreBlocks,
   kMoreDisk,
   kMoreHeartbeats,
-  // Further messages between nodes. The numbers of the verbs are part of the protocol.
+  // Further messages between nodes.
   kTakeOver,
   kAskAges,
   kTellAges,
@@ -91,36 +92,37 @@ struct TraceRow {
   TraceVerb verb;
   std::string_view name;
   std::uint32_t kind;
-  std::string_view ballot;  ///< What `ballot` is: "ballot", "promised".
-  std::string_view slot;    ///< What `slot` is: "slot", "tip", "size"; empty: nothing.
-  std::string_view count;   ///< What is counted: "requests", "blocks", "us"; empty: nothing.
+  std::string_view ballot;  ///< Names TraceEvent::ballot: "ballot" or "promised".
+  std::string_view slot;    ///< Names TraceEvent::slot, such as "tip"; empty if unused.
+  std::string_view count;   ///< The unit of TraceEvent::count, such as "us"; empty if unused.
 };
-/// Requires: the verb is one of the list.
+/// Requires: `type` is a valid enumerator.
 [[nodiscard]] const TraceRow& RowOf(TraceVerb verb);
 
 struct TraceEvent {
-  Micros time = 0;  ///< Time of day, by the node's clock; never goes back between events.
+  Micros time = 0;  ///< The node's wall clock; never decreases between events.
   TraceVerb verb = TraceVerb::kHeartbeat;
-  NodeId to = 0;    ///< The receiver of a message that this node sent.
-  NodeId from = 0;  ///< The sender of one that came; kDecided: who said so, 0 if counted here.
+  NodeId to = 0;  ///< The receiver of a message that this node sent.
+  /// The sender of a received message. kDecided: the reporting node, or 0 if decided here.
+  NodeId from = 0;
   Ballot ballot = {};
   Ballot accepted = {};
-  Slot first = 0;  ///< Begins a range that ends at `slot`, or is 0. kSynced: the decided slot.
+  Slot first = 0;  ///< The start of a range that ends at `slot`, or 0. kSynced: the decided slot.
   Slot slot = 0;
   std::uint64_t count = 0;
-  std::uint32_t by = 0;  ///< Bit i: node i has accepted what is decided.
+  std::uint32_t by = 0;  ///< kDecided: bit i is set if node i accepted the block.
   Refusal refusal = Refusal::kNone;
-  bool cut = false;         ///< It was not sent: the link is cut.
+  bool cut = false;         ///< The message was dropped, because the link is cut.
   std::string detail = {};  ///< A JSON object with further fields for kTraceReplay, or empty.
 };
-/// Bytes of TraceEvent::detail, and of TracePart::start.
+/// Limits TraceEvent::detail and TracePart::start.
 inline constexpr std::size_t kMaxTraceDetailBytes = 8192;
 
-/// "Promise 4.2 <- 3, accepted 3.1, tip 41".
+/// Returns a line such as "Promise 4.2 <- 3, accepted 3.1, tip 41".
 [[nodiscard]] std::string Describe(const TraceEvent& event);
-/// "R1: a higher ballot is promised"; empty for kNone.
+/// Returns a text such as "R1: a higher ballot is promised"; empty for kNone.
 [[nodiscard]] std::string_view Describe(Refusal refusal);
-/// "peers".
+/// Returns a name such as "peers".
 [[nodiscard]] std::string_view NameOfTraceKind(std::uint32_t kind);
 
 }  // namespace cairn::api

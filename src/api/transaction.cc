@@ -58,12 +58,12 @@ Status CheckKeys(const Transaction& transaction) {
   return Status::Ok();
 }
 
-/// What the runs of a branch may write.
+/// Collects the keys that any execution of a branch may write.
 class Writes {
  public:
   explicit Writes(bool with_deletes) : with_deletes_(with_deletes) {}
 
-  /// False if one run may write a key twice.
+  /// Returns false if one execution may write a key twice.
   bool Add(const std::vector<TxnOperation>& operations) {
     for (const TxnOperation& operation : operations) {
       const auto* const del = std::get_if<TxnDelete>(&operation);
@@ -103,7 +103,7 @@ class Writes {
 
   bool AddPut(std::string_view key) {
     const bool is_deleted = std::ranges::any_of(deletes_, [key](const KeySpan* keys) {
-      // etcd does not count deletes that go to the end of all keys.
+      // Like etcd, ignore deletes of a range without an upper bound.
       return keys->to ? key >= keys->from && key < *keys->to : key == keys->from;
     });
     return !is_deleted && puts_.insert(key).second;
@@ -124,8 +124,8 @@ std::size_t CountOf(const std::vector<TxnOperation>& branch) {
   return count;
 }
 
-// A read may copy a value of 1 MiB, and a range has up to kMaxTxnKeys of them. So a block of 1 MiB has at
-// most 128 reads, or 16 ranges. A value that a put keeps is written anew, so there are 8 of these.
+// A read may copy a value of over 1 MiB, and a range may have kMaxTxnKeys values. These costs limit
+// a 1 MiB block to 128 reads, 16 ranges, or 8 puts that keep, and so rewrite, their value.
 constexpr std::size_t kOneKey = 8 * 1024;
 constexpr std::size_t kRange = 64 * 1024;
 constexpr std::size_t kKeptValue = 128 * 1024;
@@ -202,7 +202,7 @@ std::size_t LoadOf(const Transaction& transaction) {
         branch.begin(), branch.end(), std::size_t{0},
         [](std::size_t load, const TxnOperation& operation) { return load + LoadOf(operation); });
   };
-  return bytes + std::max(sum(transaction.then), sum(transaction.otherwise));  // only one runs
+  return bytes + std::max(sum(transaction.then), sum(transaction.otherwise));  // Only one runs.
 }
 
 Compare ValueIs(std::string key, std::string value) {

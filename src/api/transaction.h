@@ -1,7 +1,7 @@
 #pragma once
-// Transactions: comparisons, operations that run if all of them hold, and operations that run
-// otherwise. The model is etcd's. A transaction is one request: it is decided in one block, and
-// applied there as a whole.
+// Defines transactions after etcd's model: comparisons, operations that run if all of them hold,
+// and operations that run otherwise. A transaction is one request, so it is decided in one block
+// and applied atomically.
 
 #include <cstdint>
 #include <functional>
@@ -16,17 +16,16 @@
 
 namespace cairn::api {
 
-/// One key, or the keys from `from` on and before `to` (empty: to the end).
+/// A single key, or the range [from, to). An empty `to` means no upper bound.
 struct KeySpan {
   std::string from = {};
-  std::optional<std::string> to = {};  ///< None: `from` alone.
+  std::optional<std::string> to = {};  ///< If unset, the span is the single key `from`.
 
   friend bool operator==(const KeySpan&, const KeySpan&) = default;
 };
 
-/// Compares what the store holds under a key, or under each key of a range, with an operand. An
-/// absent key has numbers of 0 and no value: a comparison of its value does not hold. The same is
-/// true of a range without keys.
+/// Compares a field of a key, or of every key in a range, with an operand. For an absent key or an
+/// empty range, the numeric fields are 0 and every comparison of the value fails.
 struct Compare {
   enum class Field : std::uint8_t {
     kValue = 1,
@@ -40,19 +39,20 @@ struct Compare {
   KeySpan keys = {};
   Field field = Field::kValue;
   Relation relation = Relation::kEqual;
-  std::string value = {};    ///< The operand of kValue,
-  std::uint64_t number = 0;  ///< and of all other fields.
+  std::string value = {};    ///< The operand for kValue.
+  std::uint64_t number = 0;  ///< The operand for all other fields.
 
   friend bool operator==(const Compare&, const Compare&) = default;
 };
 
 struct TxnGet {
   KeySpan keys = {};
-  std::uint64_t limit = 0;  ///< Maximum number of entries; 0: none is set.
+  std::uint64_t limit = 0;  ///< Maximum number of entries; 0 means no limit.
   bool keys_only = false;
   bool count_only = false;
-  /// As it was at this revision; 0: as it is. The transaction is refused if that can't be read, but
-  /// returns nothing of it: a RangeCall reads what never changes.
+  /// The revision to read at; 0 means the current one. An unreadable revision fails the
+  /// transaction. The result has no entries of a past revision: read them with a RangeCall, as they
+  /// never change.
   Revision revision = 0;
 
   friend bool operator==(const TxnGet&, const TxnGet&) = default;
@@ -61,8 +61,8 @@ struct TxnPut {
   std::string key = {};
   std::string value = {};
   std::uint64_t lease = 0;
-  bool previous = false;  ///< Return the entry that it replaces.
-  /// The key must exist, and its value or its lease stays: `value` or `lease` has no effect.
+  bool previous = false;  ///< Returns the replaced entry.
+  /// Keep the key's current value or lease, and ignore `value` or `lease`. The key must exist.
   bool keep_value = false;
   bool keep_lease = false;
 
@@ -70,36 +70,36 @@ struct TxnPut {
 };
 struct TxnDelete {
   KeySpan keys = {};
-  bool previous = false;  ///< Return the entries that it deletes.
+  bool previous = false;  ///< Returns the deleted entries.
 
   friend bool operator==(const TxnDelete&, const TxnDelete&) = default;
 };
 struct Transaction;
 using TxnOperation = std::variant<TxnGet, TxnPut, TxnDelete, Transaction>;
 
-/// Operations see the changes of those before them, and may be transactions themselves. All comparisons,
-/// theirs included, look at the store before the first operation.
+/// Each operation sees the changes of earlier operations, and may be a nested transaction. All
+/// comparisons, including nested ones, see the store as it was before the first operation.
 struct Transaction {
   std::vector<Compare> compares = {};
   std::vector<TxnOperation> then = {};
   std::vector<TxnOperation> otherwise = {};
-  /// Only of what older programs wrote (transaction_format.h): a delete ends at the limits of a
-  /// transaction, even if the puts before it have made its range larger than that.
+  /// Set only if an older release wrote the transaction (transaction_format.h): a delete stops at
+  /// the transaction's limits, even if earlier puts have grown its range beyond them.
   bool cuts_deletes = false;
 
   friend bool operator==(const Transaction&, const Transaction&) = default;
 };
 
-/// What one operation returns.
+/// The result of one operation.
 struct TxnPart {
-  std::uint64_t count = 0;  ///< Keys found (get) or deleted; a put has 0; a transaction: see below.
-  bool more = false;        ///< Entries are missing: of the limit, or for want of room.
-  std::vector<Entry> entries = {};  ///< Those found (get), replaced or deleted, if asked for.
+  std::uint64_t count = 0;  ///< Keys found or deleted; 0 for a put. See also TxnResult.
+  bool more = false;        ///< Entries were omitted, because of the limit or the result's size.
+  std::vector<Entry> entries = {};  ///< The entries found, replaced or deleted, if requested.
 
   friend bool operator==(const TxnPart&, const TxnPart&) = default;
 };
-/// What a transaction returns: a part for each operation that ran. That of a transaction within has the
-/// count 1 if its comparisons held, and the parts of its operations follow.
+/// Holds one part for each executed operation. A nested transaction's part has count 1 if its
+/// comparisons held, and is followed by the parts of its operations.
 struct TxnResult {
   bool succeeded = false;  ///< All comparisons held.
   std::vector<TxnPart> parts = {};
@@ -107,34 +107,34 @@ struct TxnResult {
   friend bool operator==(const TxnResult&, const TxnResult&) = default;
 };
 
-/// Whether it is true of any operation in either branch, also of transactions within.
+/// Returns true if `predicate` holds for any operation in either branch, including nested ones.
 [[nodiscard]] bool AnyOperation(const Transaction& transaction,
                                 const std::function<bool(const TxnOperation& operation)>& is_true);
 
-/// Whether it is a get, or asks for what it replaces.
+/// Returns true for a get, and for a put or delete with `previous`.
 [[nodiscard]] bool ReturnsEntries(const TxnOperation& operation);
 
-/// Whether neither branch has a put or a delete.
+/// Returns true if neither branch has a put or a delete.
 [[nodiscard]] bool IsReadOnly(const Transaction& transaction);
 
-/// The number of its comparisons, or of the operations in a branch, whichever is greatest. What stands in
-/// a transaction within counts as operations.
+/// Returns the length of the longest list: the comparisons or a branch. The comparisons and
+/// operations of a nested transaction count as operations of its branch.
 [[nodiscard]] std::size_t CountOf(const Transaction& transaction);
 
-/// Whether a run of the branch may put a key twice. `or_deletes`: or put a key and delete it, as far as etcd
-/// refuses that.
+/// Returns true if an execution of the branch may put a key twice. With `include_deletes`, also
+/// returns true if it may put and delete a key, in the cases that etcd rejects.
 [[nodiscard]] bool WritesTwice(const std::vector<TxnOperation>& branch, bool or_deletes);
 
-/// Usage, with a sentence, if the transaction breaks a limit (base/common/limits.h), has an empty key, or
+/// Returns kUsage if the transaction exceeds a limit (base/common/limits.h), has an empty key, or
 /// puts a key twice in one branch.
 [[nodiscard]] Status CheckTransaction(const Transaction& transaction);
 
-/// What applying it costs, as bytes of a block, beyond its own size.
+/// Estimates the cost of applying the transaction beyond its own size, in bytes of a block.
 [[nodiscard]] std::size_t LoadOf(const Transaction& transaction);
 
-/// The shortest way to write the most frequent transactions.
+/// Returns a comparison that holds if the key has this value.
 [[nodiscard]] Compare ValueIs(std::string key, std::string value);
-/// 0: the key does not exist.
+/// Returns a comparison that holds if the key was last written at `revision` (0: it is absent).
 [[nodiscard]] Compare RevisionIs(std::string key, Revision revision);
 
 }  // namespace cairn::api

@@ -18,7 +18,7 @@ constexpr std::uint8_t kWithin = 4;
 constexpr std::uint8_t kFirstFlag = 1;
 constexpr std::uint8_t kSecondFlag = 2;
 constexpr std::uint8_t kThirdFlag = 4;
-/// Comparisons and operations in all three lists, those of transactions within included.
+/// Limits the comparisons and operations in all three lists together, including nested ones.
 constexpr std::size_t kMostElements = 3 * kMaxTxnOperations;
 
 struct Parser : Reader {
@@ -183,7 +183,7 @@ TxnOperation TakeOperation(Parser& r) {
   }
 }
 
-/// Takes a list whose elements `take` reads. The count may be false, so the bytes are checked first.
+/// Parses a list. The count is untrusted, so it is bounded, and the reader is checked at each step.
 template <typename Element>
 std::vector<Element> TakeList(Parser& r, Element (*take)(Parser&)) {
   std::vector<Element> list;

@@ -7,11 +7,11 @@ bool Transmissions::Settles(const Answer& answer) {
   if (answer.refusal != ChangeRefusal::kNone) {
     return true;
   }
-  // A later block may apply a write that an earlier one refused for lack of room, if both hold it.
+  // If two blocks hold a write, the later one may apply it after the earlier one returned kFull.
   const bool decided = answer.slot > 0 && answer.code != Code::kFull;
   const bool lost = answer.code == Code::kUnknownOutcome && !(write_ && decided);
   const bool again = lost || answer.code == Code::kUnavailable ||
-                     // Surely not applied by that node, but perhaps by an earlier one.
+                     // This node certainly did not apply it, but an earlier one may have.
                      (answer.code != Code::kOk && !decided && Doubtful());
   lost_ = lost_ || lost;
   refused_ = refused_ || again;

@@ -1,12 +1,12 @@
 #pragma once
-// The transmissions of one request. They decide whether an answer settles the request and, when the time is
-// over, what its outcome is:
-//   every transmission was refused, or none was sent     unavailable: surely not applied
-//   one is unanswered, or its node lost track of it      unknown outcome (writes only)
+// Tracks the transmissions of one request, to decide whether an answer settles the request, and
+// what its outcome is after a timeout:
+//   every transmission was refused, or none was sent     kUnavailable: certainly not applied
+//   one is unanswered, or its node lost track of it      kUnknownOutcome (writes only)
 //
-// A refusal counts only for its own transmission, even if it is definite: it settles a write only
-// if no other transmission is open. The same is true of a block that refused the write because
-// there was no room. Any other result that the log has decided always settles the write.
+// Even a definite refusal applies only to its own transmission, so it settles a write only if no
+// other transmission is in doubt. The same holds if a block refused the write with kFull. Any other
+// result that the log has decided always settles the write.
 
 #include <cstddef>
 
@@ -18,17 +18,16 @@ class Transmissions {
  public:
   explicit Transmissions(bool write) : write_(write) {}
 
-  /// A transmission was sent.
   void Sent() { ++open_; }
-  /// A transmission was answered. False: the request must be sent again. If a write is settled with
-  /// an unknown outcome, the log itself has decided that: the cluster has forgotten the session.
+  /// Records an answer. Returns true if it settles the request, and false to retry. A write that
+  /// settles with kUnknownOutcome was decided so by the log: the cluster has evicted the session.
   bool Settles(const Answer& answer);
 
-  /// The write may be applied, now or later.
+  /// Returns true if the write may be applied, now or later.
   [[nodiscard]] bool Doubtful() const { return write_ && (lost_ || open_ > 0); }
-  /// The write was refused and is surely not applied. Another transmission could make it doubtful.
+  /// Returns true if the write was refused and certainly not applied. A retry may put it in doubt.
   [[nodiscard]] bool SurelyRefused() const { return write_ && refused_ && !Doubtful(); }
-  /// UnknownOutcome or Unavailable.
+  /// Returns kUnknownOutcome if the write is in doubt, else kUnavailable.
   [[nodiscard]] Code Unsettled() const;
 
  protected:
@@ -37,8 +36,8 @@ class Transmissions {
  private:
   bool write_;
   bool refused_ = false;
-  bool lost_ = false;     // a node lost track of a transmission
-  std::size_t open_ = 0;  // transmissions without an answer
+  bool lost_ = false;     // A node lost track of a transmission.
+  std::size_t open_ = 0;  // Transmissions without an answer.
 };
 
 }  // namespace cairn::api

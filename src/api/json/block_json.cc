@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::size_t kShownRequests = 4;
 constexpr std::size_t kShownKeyBytes = 60;
-/// A summary decodes no larger transaction.
+/// Summaries don't decode larger transactions.
 constexpr std::size_t kShownTxnBytes = 4096;
 
 text::Json HeaderJson(const Block& block) {

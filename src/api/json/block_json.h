@@ -1,5 +1,5 @@
 #pragma once
-// Blocks as JSON.
+// Formats blocks and their requests as JSON, for commands and the HTTP port.
 
 #include <functional>
 #include <string>
@@ -10,25 +10,25 @@
 
 namespace cairn::json {
 
-/// Fields: op key value client sequence author, with `client` as 16 hexadecimal digits. The value of a
-/// transaction is as transaction_json.h describes it. An empty author is null. A
-/// request that the client may not see has only `hidden`, its hash.
+/// Returns the fields op, key, value, client (16 hex digits), sequence and author (null if empty).
+/// A transaction's value has the form of transaction_json.h. A request that the client may not see
+/// has only the field `hidden`, with its hash.
 [[nodiscard]] text::Json RequestJson(const Request& request, const std::string& author);
 
-/// Fields: slot hash prev_hash nonce time requests. `time` is in microseconds since the Unix epoch.
-/// `name_of` names the author of a request.
+/// Returns the fields slot, hash, prev_hash, nonce, time (microseconds since the Unix epoch) and
+/// requests. `name_of` returns the name of a request's author.
 [[nodiscard]] text::Json BlockJson(const Block& block,
                                    const std::function<std::string(const Author&)>& name_of);
 
-/// Fields: op key, and for a put also value; all are quoted and cut. A small transaction that is one put
-/// under a condition also has may_put and value, from that put.
+/// Returns the fields op and key, and for a put also value; keys and values are quoted and
+/// truncated. A small transaction with one conditional put adds may_put (the put's key) and value.
 [[nodiscard]] text::Json RequestSummary(const Request& request);
 
-/// A block in a few hundred bytes, for those who watch the chain grow. Fields: slot hash prev_hash
-/// nonce time count bytes requests: the summaries of the first ones, of which only the very first has its value.
+/// Summarizes a block in a few hundred bytes for live views: slot, hash, prev_hash, nonce, time,
+/// count, bytes, and requests (summaries of the first few; only the first one has its value).
 [[nodiscard]] text::Json BlockSummary(const Block& block);
 
-/// Adds `"unchanged": true` to the JSON of a block whose slot is in the list.
+/// Adds `"unchanged": true` to a block's JSON if its slot is in `unchanged`.
 [[nodiscard]] text::Json MarkUnchanged(text::Json block, const std::vector<Slot>& unchanged);
 
 }  // namespace cairn::json

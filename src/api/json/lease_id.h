@@ -1,6 +1,6 @@
 #pragma once
-// Leases are named by 16 hexadecimal digits, as text::ClientText writes them. Clients of etcd may
-// leave out leading zeros, and write ids from 2^63 on as negative numbers.
+// Parses lease ids. cairn writes an id as 16 hexadecimal digits (text::ClientText). etcd's clients
+// may omit leading zeros, and write ids of 2^63 and above as negative numbers.
 
 #include <optional>
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace cairn::json {
 
-/// Nothing if the text names no lease.
+/// Returns nullopt if `text` is not a valid, nonzero lease id.
 [[nodiscard]] std::optional<api::LeaseId> ParseLease(const std::string& text);
 
 }  // namespace cairn::json

@@ -22,7 +22,7 @@ using api::TxnGet;
 using api::TxnPut;
 using text::Json;
 
-/// Reads a transaction from JSON, and keeps the first problem.
+/// Parses a transaction from JSON and keeps the first error.
 class JsonReader {
  public:
   Result<api::Transaction> Read(const Json& json) {
@@ -32,7 +32,7 @@ class JsonReader {
   }
 
  private:
-  /// `depth`: how deep transactions may stand in it.
+  /// `depth` is the number of nesting levels that are still allowed.
   api::Transaction ReadLists(const Json& json, std::size_t depth) {
     api::Transaction transaction;
     Expect(json, {"compare", "then", "else"}, "a transaction");
@@ -50,7 +50,7 @@ class JsonReader {
 
   void Fail(std::string problem) { problem_ = problem_.empty() ? std::move(problem) : problem_; }
 
-  /// Refuses fields that nobody would read.
+  /// Fails unless `json` is an object that has only the given fields.
   void Expect(const Json& json, const std::vector<std::string>& fields, const std::string& what) {
     if (!json.is_object()) {
       Fail(what + " is a JSON object, not " + text::Dump(json).substr(0, 80));

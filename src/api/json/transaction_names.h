@@ -1,5 +1,5 @@
 #pragma once
-// The names of what a transaction compares, as people write and read them.
+// Names the fields and relations of a transaction's comparisons, for user input and output.
 
 #include <algorithm>
 #include <array>
@@ -13,7 +13,7 @@ namespace cairn::json {
 struct FieldName {
   api::Compare::Field field;
   const char* name;
-  const char* etcd;  ///< As etcdctl writes it.
+  const char* etcd;  ///< etcdctl's spelling.
 };
 inline constexpr std::array<FieldName, 5> kFields = {
     {{api::Compare::Field::kValue, "value", "val"},
@@ -37,7 +37,7 @@ inline const char* NameOf(api::Compare::Relation relation) {
       ->second;
 }
 
-/// False if there is no such relation.
+/// Sets the relation that `name` spells. Returns false if there is none.
 inline bool SetRelation(std::string_view name, api::Compare* compare) {
   for (const auto& [relation, known] : kRelations) {
     if (name == known) {

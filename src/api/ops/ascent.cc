@@ -10,7 +10,7 @@ namespace {
 
 bool Filters(const Shape& shape) { return shape.filter != api::RevisionFilter{}; }
 
-/// Where the rest of the range begins, or empty. A node may end a part at its limit and not say so.
+/// Returns empty at the end of the range. A node may stop at the limit without setting `next`.
 std::string RestAfter(const api::RangeCall& call, const api::RangePart& part) {
   const bool has_counted = call.counts_rest && part.count > part.entries.size();
   if (!part.next.empty() || call.limit == 0 || part.entries.size() < call.limit || has_counted) {
@@ -29,7 +29,7 @@ Ascent::Ascent(Query query, const Terms& terms, std::vector<std::string>* starts
       sifts_(this->query().lease != 0 || this->query().overlay != nullptr) {}
 
 bool Ascent::LooksOn() const {
-  // Without a filter, the count tells whether there are more.
+  // Without a filter, the count already shows whether there are more entries.
   return !shape().count_only && !summary().more &&
          (shape().finds_next || (shape().counts && Filters(shape())));
 }
@@ -64,7 +64,8 @@ void Ascent::Ask() {
                       .goes_on = asked.goes_on,
                       .lease = asked.lease};
   call.keys_only = call.keys_only && !call.count_only;
-  // If nobody cuts at the ends of the parts, the node may count large values without reading them.
+  // Unless `starts_` needs the part boundaries, the node may count large values without reading
+  // them.
   call.counts_rest = call.count_only && starts_ == nullptr;
   if (!sifts_ && !call.count_only) {
     call.filter = shape().filter;
@@ -72,7 +73,7 @@ void Ascent::Ask() {
       call.limit = shape().limit - summary().returned;
       call.limit += LooksOn() && call.limit + 1 != 0 ? 1 : 0;
       call.counts_rest = shape().counts;
-      // The limit may end a part after which more is asked for.
+      // The scan may need another part even if this one ends at the limit.
       call.goes_on = call.goes_on || (asked.revision == 0 && (shape().counts || Filters(shape())) &&
                                       asked.to != api::KeyAfter(asked.from));
     }
@@ -108,7 +109,7 @@ std::string Ascent::TakePart() {
     entries.resize(room);
   }
   found().returned += entries.size();
-  // In the present, a part that lacks only the entry beyond the limit ends at a key that exists.
+  // With kPresent, a part that lacks only the lookahead entry ends at a key that exists.
   if (call.view == api::View::kPresent && call.limit != 0 && !call.counts_rest && IsFull() &&
       LooksOn() && !Filters(shape()) && !part.next.empty()) {
     LeaveOut(part.next);

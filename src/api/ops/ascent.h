@@ -1,6 +1,6 @@
 #pragma once
-// A range in ascending order of its keys. The node filters, limits and counts. The op does that itself
-// only for the keys of a lease, or if a transaction's own changes overlay the range.
+// Scans a range in ascending key order. The node applies the filter and the limit and counts keys,
+// except when the query selects a lease or has an overlay: then the op does so itself.
 
 #include <optional>
 #include <string>
@@ -13,22 +13,22 @@ namespace cairn::ops {
 
 class Ascent final : public Source {
  public:
-  /// `starts`, unless it is null, receives the key at which each part begins.
+  /// If `starts` is not null, the start key of each part is appended to it.
   Ascent(Query query, const Terms& terms, std::vector<std::string>* starts = nullptr);
 
-  /// Later parts come without values.
+  /// Requests all further parts without values.
   void DropValues() { query().shape.keys_only = true; }
 
  private:
   void Advance() override;
   void Ask();
-  /// Returns where the rest begins; empty: there is none.
+  /// Processes the reply. Returns the start key of the next part; empty at the end of the range.
   [[nodiscard]] std::string TakePart();
-  /// Whether an entry beyond the limit is still looked for.
+  /// Returns true while the first entry beyond the limit is still needed.
   [[nodiscard]] bool LooksOn() const;
 
   std::vector<std::string>* starts_;
-  bool sifts_;  // The node sends all entries, and the op filters, limits and counts them.
+  bool sifts_;  // The node sends all entries; the op filters, limits and counts.
   std::optional<Call> call_;
 };
 

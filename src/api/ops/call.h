@@ -1,5 +1,5 @@
 #pragma once
-// One call that changes nothing. It is sent again while the node answers that it is unavailable.
+// Runs one idempotent call, and retries it while the node answers that it is unavailable.
 
 #include "api/ops/op.h"
 
@@ -16,8 +16,8 @@ class Call final : public Op {
   void Cancel() override;
   void ExtendTimeout(Micros now) override;
 
-  /// After the end. Every failure is an Answer, whose code is that of status(). A RangeCall that succeeds
-  /// has a RangePart, or an Answer if it has a transaction.
+  /// Returns the reply once the op has ended. A failure is always an Answer with status()'s code. A
+  /// successful RangeCall yields a RangePart, or an Answer if the call carries a transaction.
   [[nodiscard]] api::ReplyBody& reply() { return reply_; }
   /// Requires: a RangeCall has succeeded.
   [[nodiscard]] api::RangePart& part() { return std::get<api::RangePart>(reply_); }

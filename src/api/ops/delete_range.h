@@ -1,5 +1,5 @@
 #pragma once
-// Deletes a key or a range in one transaction. The output is the deleted entries, if they are asked for.
+// Deletes a key or a range in one transaction, and outputs the deleted entries if asked to.
 
 #include "api/ops/op.h"
 #include "api/ops/transact.h"
@@ -12,11 +12,11 @@ class DeleteRange final : public Compound {
   DeleteRange(Session* session, api::TxnDelete what, const Terms& terms = {});
 
   [[nodiscard]] bool applied() const override { return transact_.applied(); }
-  // These two are final before the first output.
+  // deleted() and answer() are final before the first output.
   [[nodiscard]] std::uint64_t deleted() const { return transact_.piece().count; }
   [[nodiscard]] const api::Answer& answer() const { return transact_.answer(); }
 
-  /// Puts the deleted entries out again, and sends no write. Requires: there was an output, or a good end.
+  /// Outputs the deleted entries again, without a write. Requires: an output or a successful end.
   void Restart();
 
  private:

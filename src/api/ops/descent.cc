@@ -40,7 +40,7 @@ void Descent::Advance() {
 void Descent::Keep(std::vector<api::Entry> part) {
   bytes_ += BytesOfAll(part);
   parts_.push_back(std::move(part));
-  // A count of the past does not know the sizes of values. What has no room becomes a segment of its own.
+  // A count at a past revision ignores value sizes. Parts that don't fit become their own segment.
   while (bytes_ > query().memory && parts_.size() > 1) {
     bytes_ -= BytesOfAll(parts_.front());
     parts_.pop_front();

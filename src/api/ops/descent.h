@@ -1,7 +1,8 @@
 #pragma once
-// A range in descending order of its keys. Nodes read upwards only, so a first pass counts the keys and notes
-// where the parts begin. The op then reads these segments, the last one first, and reverses each. With a limit
-// it does so twice: without values to find the lowest key that is wanted, and then with them.
+// Scans a range in descending key order. Nodes only read forward, so a first pass counts the keys
+// and records where each part starts. The op then reads these segments from last to first and
+// reverses each. With a limit it does so twice: without values to find the lowest key that is
+// needed, and then with values.
 
 #include <deque>
 #include <optional>
@@ -27,11 +28,11 @@ class Descent final : public Source {
 
   Phase phase_ = Phase::kNew;
   std::optional<Ascent> read_;
-  std::vector<std::string> starts_;  // of the segments that are left, ascending
-  std::string to_;                   // the end of the last of them
-  std::vector<std::string>
-      wanted_;  // kFinding: starts of the segments with wanted keys, descending
-  std::deque<std::vector<api::Entry>> parts_;  // of the present segment
+  std::vector<std::string> starts_;  // Start keys of the remaining segments, ascending.
+  std::string to_;                   // The end of the last remaining segment.
+  // kFindingKeys: start keys of the needed segments, descending.
+  std::vector<std::string> wanted_;
+  std::deque<std::vector<api::Entry>> parts_;  // The buffered parts of the current segment.
   std::size_t bytes_ = 0;
 };
 

@@ -16,7 +16,7 @@ void FindWrite::Read(api::View view, Revision revision) {
 
 void FindWrite::Advance() {
   if (!call_) {
-    // The present is read first, because older versions make a node build its index.
+    // Try the current version first: reading older versions makes the node build its index.
     return Read(api::View::kPresent, 0);
   }
   const api::RangePart& part = call_->part();

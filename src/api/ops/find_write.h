@@ -1,6 +1,6 @@
 #pragma once
-// Finds the write that a receipt of a key is to prove: the put or delete that made the version which the
-// key had at a revision.
+// Finds the put or delete that produced a key's version at a given revision, so that the caller can
+// request a receipt for that write.
 
 #include <optional>
 #include <string>
@@ -13,12 +13,12 @@ namespace cairn::ops {
 
 class FindWrite final : public Compound {
  public:
-  /// With revision 0 it finds the put of the key's present value. Ends with kNotFound if there is no such
-  /// write, and with kFutureRevision or kCompacted if the revision can't be read.
+  /// If `revision` is 0, finds the put of the key's current value. Ends with kNotFound if there is
+  /// no such write, and with kFutureRevision or kCompacted if the revision can't be read.
   FindWrite(std::string key, Revision at, const Terms& terms = {})
       : Compound(terms), key_(std::move(key)), at_(at) {}
 
-  /// The call that asks for the write's receipt. Requires: the op has succeeded.
+  /// Returns the call that requests the write's receipt. Requires: the op has succeeded.
   [[nodiscard]] const api::ReceiptCall& found() const { return found_; }
 
  private:

@@ -46,7 +46,7 @@ void Observer::TakeRead() {
 void Observer::TakeChanges() {
   std::vector<api::Entry> changes = std::exchange(watch_->entries(), {});
   if (first_.empty()) {
-    // The queue was empty, so its first change creates a leader. The new watch begins with that change.
+    // The first change in an empty queue creates a leader. The new watch starts at that change.
     if (!changes.empty()) {
       first_ = changes.front().key;
       Follow(changes.front().revision - 1);

@@ -1,8 +1,8 @@
 #pragma once
-// Follows the first key of a queue (queue.h): the leader of an election. It puts that entry out at the
-// beginning, whenever its value is written, and whenever another key has become first. An empty output
-// comes about every second. After its first read it outlasts any time without a leader, and ends only if
-// it is cancelled or denied.
+// Observes the leader of an election, which is the first key of a queue (wait_in_queue.h). Outputs
+// that entry at the start, whenever its value is written, and whenever another key becomes first.
+// An empty output comes about once a second. After its first read the op retries while the cluster
+// is unavailable, so it ends only if it is cancelled or denied.
 
 #include <cstdint>
 #include <optional>
@@ -18,7 +18,7 @@ class Observer final : public Compound {
  public:
   explicit Observer(const std::string& name, const Terms& terms = {});
 
-  /// With an output: the revision of the last read. Entries that are newer come from changes since.
+  /// Returns the revision of the last scan. Newer entries in an output come from the watch.
   [[nodiscard]] Revision revision() const { return revision_; }
 
  private:
@@ -32,10 +32,10 @@ class Observer final : public Compound {
 
   const Query query_;
   Revision revision_ = 0;
-  std::string first_;  // empty: there is none
-  Revision told_ = 0;  // the revision of the last entry in the output
+  std::string first_;  // Empty if the queue is empty.
+  Revision told_ = 0;  // The revision of the last entry that was output.
   std::optional<Scan> scan_;
-  std::optional<Watch> watch_;  // none: it reads
+  std::optional<Watch> watch_;  // Unset while the op scans.
 };
 
 }  // namespace cairn::ops

@@ -44,7 +44,7 @@ void Compound::Cancel() {
   Status outcome = Status::Unavailable("the operation was cancelled");
   if (Op* const op = std::exchange(awaited_, nullptr)) {
     op->Cancel();
-    // A write may have been answered, and its answer not yet looked at.
+    // A write may already have been answered, before Advance has seen the answer.
     const Code code = op->status().code();
     if (code == Code::kUnknownOutcome || op->applied()) {
       outcome = Status::Unknown(outcome.message());
@@ -65,7 +65,7 @@ void Compound::Emit(std::vector<api::Entry> entries) {
 }
 
 void Compound::Fail(const Status& failure) {
-  // All other codes promise that nothing was applied.
+  // Codes other than kIntegrity and kOther would imply that nothing was applied.
   const bool misleads =
       applied() && failure.code() != Code::kIntegrity && failure.code() != Code::kOther;
   End(misleads ? Status(Code::kUnknownOutcome, failure.message(), failure.reason()) : failure);

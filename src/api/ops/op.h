@@ -1,14 +1,14 @@
 #pragma once
-// An op is whatever takes more than one transmission to a node. It is a pure state machine: a driver
-// sends its calls, keeps its time and consumes its output.
+// An op is a client request that may take several transmissions, such as a retried write or a scan.
+// It is a pure state machine: a driver sends its calls, supplies the time and consumes its output.
 //
 //   for (Step step = op.Next(now); step.kind != kEnd; step = op.Next(now))
-//     kCall    send *step.call; wait for the reply, at most until step.until; op.Take(reply)
-//     kWait    wait until step.until, or for the reply that is still open
-//     kOutput  consume the output; a consumer without room simply delays the next Next
+//     kCall    send *step.call; wait for the reply, at most until step.until; op.OnReply(reply)
+//     kWait    wait until step.until, or for the reply to the call in flight
+//     kOutput  consume the output; for backpressure, delay the next call of Next
 //
-// An op has one call open at most. A later kCall or kEnd voids it, and the driver drops its reply. Next may
-// be called at any time, also too early. An op holds a bounded number of bytes, whatever it reads.
+// An op has at most one call in flight. After a later kCall or kEnd, the driver must drop that
+// call's reply. Next may be called at any time, even early. An op's memory use is bounded.
 
 #include <cstdint>
 #include <utility>
@@ -21,20 +21,20 @@
 namespace cairn::ops {
 
 inline constexpr Micros kNever = ~Micros{0};
-/// The pause before a call is sent again: a node without a leader may have found one by then.
+/// The delay before a retry, which gives a node without a leader time to find one.
 inline constexpr Micros kPause = 50'000;
 
-/// How long an op may take. All times are on the clock that the driver passes to Next.
+/// The time limits of an op. All times are on the clock that the driver passes to Next.
 struct Terms {
-  Micros deadline = kNever;  ///< The op ends then, as if it were cancelled.
-  /// How long one call is sent again while the node is unavailable. With 0 it is sent once: that suits a
-  /// driver that tries several nodes itself, and passes the result of them all as one reply. The default is
-  /// etcd's timeout for a request.
+  Micros deadline = kNever;  ///< At this time the op ends as if it were cancelled.
+  /// How long one call is retried while the node is unavailable. The default is etcd's request
+  /// timeout. 0 sends the call once, for a driver that tries several nodes itself and passes their
+  /// combined result as one reply.
   Micros patience = 7 * kSecond;
-  /// The same for a read at a past revision, for which a node may have to build an index first.
+  /// Replaces `timeout` for reads at a past revision, for which a node may have to build an index.
   Micros past_patience = 600 * kSecond;
 
-  /// When a span that begins `now` ends, or the deadline if that is earlier.
+  /// Returns `now + duration`, or the deadline if that is earlier.
   [[nodiscard]] Micros Limit(Micros now, Micros span) const {
     return now >= deadline || span >= deadline - now ? deadline : now + span;
   }
@@ -44,7 +44,7 @@ struct Step {
   enum class Kind : std::uint8_t { kCall, kWait, kOutput, kEnd };
 
   Kind kind = Kind::kEnd;
-  api::CallBody* call = nullptr;  ///< kCall. The op keeps it, to send it again.
+  api::CallBody* call = nullptr;  ///< kCall: the call to send. The op owns it, for retries.
   Micros until = 0;               ///< kCall and kWait: call Next again by this time.
 };
 
@@ -56,20 +56,20 @@ class Op {
   Op& operator=(const Op&) = delete;
 
   [[nodiscard]] virtual Step Next(Micros now) = 0;
-  /// Takes the reply to the open call.
+  /// Delivers the reply to the call in flight.
   virtual void Take(api::ReplyBody reply) = 0;
-  /// Ends the op: it sends nothing more. Destroying it does the same.
+  /// Ends the op, which then sends nothing more. Destroying the op has the same effect.
   virtual void Cancel() = 0;
-  /// Starts Terms::patience anew for the present call, because the node is still working on it. The
-  /// deadline stays.
+  /// Restarts Timeouts::timeout for the current call, because the node is still working on it. The
+  /// deadline does not move.
   virtual void ExtendTimeout(Micros /*now*/) {}
 
   [[nodiscard]] bool ended() const { return ended_; }
-  /// After the end. Unavailable: nothing was applied, and nothing will be. UnknownOutcome: something
-  /// may be applied, now or later.
+  /// Returns the result once the op has ended. kUnavailable means that nothing was or will be
+  /// applied. kUnknownOutcome means that a write may be applied, now or later.
   [[nodiscard]] const Status& status() const { return status_; }
   [[nodiscard]] const Terms& terms() const { return terms_; }
-  /// Whether a write of the op was decided. A failure then never says that nothing was applied.
+  /// Returns true if a write was decided. A failure then never claims that nothing was applied.
   [[nodiscard]] virtual bool applied() const { return false; }
 
  protected:
@@ -88,7 +88,7 @@ class Op {
   bool ended_ = false;
 };
 
-/// An op that runs other ops, one after the other, and has entries as its output.
+/// The base of ops that run child ops one after another and output entries.
 class Compound : public Op {
  public:
   using Op::Op;
@@ -98,21 +98,21 @@ class Compound : public Op {
   void Cancel() final;
   void ExtendTimeout(Micros now) final;
 
-  /// After kOutput, until the next Next. The consumer may move them away.
+  /// Returns the output, which is valid from kOutput until the next Next. The caller may move it.
   [[nodiscard]] std::vector<api::Entry>& entries() { return entries_; }
 
  protected:
-  /// Decides what comes next. It is called when no op is awaited, or that op has output or has ended.
+  /// Decides the next step. Called when there is no child, or the child has output or has ended.
   virtual void Advance() = 0;
-  /// The awaited op has failed. True: Advance deals with that. False: this op fails, too.
+  /// Called when the child fails. Returns true if Advance handles that, and false to fail this op.
   [[nodiscard]] virtual bool Survives(const Status& /*failure*/) const { return false; }
 
-  /// Runs the op, which is not owned, until its end. Null: abandons the present one.
+  /// Runs `op` (not owned) as the child until it ends. Null abandons the current child.
   void Await(Op* op) { awaited_ = op; }
-  /// Next returns kOutput, also if the op ends in the same Advance.
+  /// Makes Next return kOutput, even if the op ends in the same Advance.
   void Emit(std::vector<api::Entry> entries);
   void Fail(const Status& failure);
-  /// Forgets the awaited op, the output and the end.
+  /// Drops the child and the output, and reopens the op if it has ended.
   void Reset();
 
  private:
@@ -122,7 +122,7 @@ class Compound : public Op {
   Micros paused_until_ = 0;
 };
 
-/// The bytes that an entry takes in memory.
+/// Returns the approximate memory use of an entry.
 [[nodiscard]] inline std::size_t BytesOf(const api::Entry& entry) {
   return sizeof entry + entry.key.size() + entry.value.size();
 }

@@ -24,7 +24,7 @@ std::strong_ordering OrderBy(SortBy field, const api::Entry& a, const api::Entry
 }  // namespace
 
 api::RangeCall RevisionCall(const std::string& key, bool stale) {
-  // An empty range costs nothing, however many keys were deleted. An empty end would be no end.
+  // An empty range is free, however many keys were deleted. An empty `to` would mean no bound.
   const std::string at = key.empty() ? api::KeyAfter(key) : key;
   return {.from = at, .to = at, .count_only = true, .stale = stale};
 }

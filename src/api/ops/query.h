@@ -1,5 +1,5 @@
 #pragma once
-// What a scan is asked for, and what it finds beside the entries.
+// Defines the parameters of a scan (scan.h) and the summary that it returns besides the entries.
 
 #include <cstddef>
 #include <cstdint>
@@ -12,16 +12,16 @@
 
 namespace cairn::ops {
 
-/// Entries that are equal in this field come in ascending order of their keys, in both directions.
+/// Ties are broken by ascending key, even in a descending scan.
 enum class SortBy : std::uint8_t { kKey, kVersion, kCreated, kRevision, kValue };
 
-/// Which entries of a range are returned, and how: filtered first, then sorted, then cut to the limit.
+/// Selects and orders a scan's entries: they are filtered, then sorted, then cut to the limit.
 struct Shape {
-  std::uint64_t limit = 0;  ///< 0: none.
+  std::uint64_t limit = 0;  ///< 0 means no limit.
   bool keys_only = false;
-  bool count_only = false;  ///< No entries; implies `counts`.
-  bool counts = false;      ///< Summary::count and Summary::more are wanted.
-  bool finds_next = false;  ///< Summary::next and Summary::more are wanted.
+  bool count_only = false;  ///< Returns no entries; implies `wants_count`.
+  bool counts = false;      ///< Computes ScanSummary::count and ScanSummary::more.
+  bool finds_next = false;  ///< Computes ScanSummary::next and ScanSummary::more.
   api::RevisionFilter filter = {};
   SortBy sort = SortBy::kKey;
   bool descending = false;
@@ -31,43 +31,43 @@ class Overlay;
 
 struct Query {
   std::string from = {};
-  std::string to = {};  ///< Exclusive. Empty: there is no upper end.
+  std::string to = {};  ///< Exclusive; empty means no upper bound.
   Shape shape = {};
-  std::uint64_t lease = 0;  ///< The range has only the keys of this lease; 0: it has all.
-  Revision revision = 0;    ///< As the store was then; 0: as it is.
-  bool stale = false;       ///< Read what the node has, possibly old.
-  bool goes_on =
-      false;  ///< The revision was readable before, so a compaction since does not matter.
-  bool finds_present =
-      false;  ///< With a revision: Summary::present is wanted. It takes one more call.
-  /// Bytes of entries that a sorted or descending scan holds. A larger result takes further passes.
+  std::uint64_t lease = 0;  ///< If not 0, selects only the keys attached to this lease.
+  Revision revision = 0;    ///< The revision to read at; 0 means the current one.
+  bool stale = false;       ///< Reads the node's local state, which may be out of date.
+  /// The revision was readable before, so ignore later compactions.
+  bool goes_on = false;
+  /// With `revision`: sets ScanSummary::current_revision, which costs one more call.
+  bool finds_present = false;
+  /// Limits the buffer of a sorted or reverse scan. A larger result takes further passes.
   std::size_t memory = std::size_t{4} << 20;
-  /// Changes that are laid over what is read (overlay.h).
+  /// Changes to apply on top of the entries that are read (overlay.h).
   std::shared_ptr<const Overlay> overlay = {};
 };
 
 struct Summary {
-  // Known from the first output on.
-  Revision revision = 0;  ///< At which the entries were read.
+  // Valid from the first output on.
+  Revision revision = 0;  ///< The revision at which the entries were read.
   Revision present = 0;   ///< The store's revision when the scan began.
-  Slot slot = 0;          ///< At which the first part was read.
-  // Known at the end.
+  Slot slot = 0;          ///< The slot at which the first part was read.
+  // Valid once the scan has ended.
   std::uint64_t returned = 0;            ///< Entries in the output.
-  std::uint64_t count = 0;               ///< Keys in the range, whatever the filter and the limit.
-  bool more = false;                     ///< The limit has left entries out.
-  std::optional<std::string> next = {};  ///< The key of the first of those.
+  std::uint64_t count = 0;               ///< Keys in the range, ignoring the filter and the limit.
+  bool more = false;                     ///< The limit cut off entries.
+  std::optional<std::string> next = {};  ///< The first key that the limit cut off.
 };
 
-/// The end of the span, exclusive; empty: there is none.
+/// Returns the exclusive end of the span; empty means no upper bound.
 [[nodiscard]] inline std::string EndOf(const api::KeySpan& span) {
   return span.to ? *span.to : api::KeyAfter(span.from);
 }
 
-/// Asks for the store's revision (RangePart::revision and RangePart::compacted), and reads nothing. The key
-/// is any that the caller may read.
+/// Returns a call that reads no entries, only RangePart::revision and RangePart::compacted. `key`
+/// is any key that the caller may read.
 [[nodiscard]] api::RangeCall RevisionCall(const std::string& key, bool stale = false);
 
-/// Whether `a` comes before `b` in the output.
+/// Returns true if `a` comes before `b` in the output.
 [[nodiscard]] bool Precedes(const Shape& shape, const api::Entry& a, const api::Entry& b);
 
 }  // namespace cairn::ops

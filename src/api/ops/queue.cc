@@ -8,7 +8,7 @@
 namespace cairn::ops {
 namespace {
 
-// A key that is left behind blocks its queue while its lease lives, so its delete outlasts an election.
+// A leftover key blocks the queue while its lease lives, so the delete must outlast an election.
 constexpr Micros kPatienceToLeave = 60 * kSecond;
 
 }  // namespace
@@ -38,7 +38,7 @@ void Queue::Leave() {
     return;
   }
   why_ = Status::Unavailable("the candidate has left the queue");
-  // An open write goes on: only its answer tells whether there is a key to delete.
+  // A write in flight continues: only its answer shows whether there is a key to delete.
   if (phase_ != Phase::kGranting && phase_ != Phase::kEntering) {
     Await(nullptr);
     phase_ = Phase::kLeaving;
@@ -79,7 +79,7 @@ void Queue::Advance() {
 }
 
 void Queue::Enter() {
-  // It also writes a key that exists, so that an earlier op that leaves only now does not delete it.
+  // Rewrite the key even if it exists, so that an earlier op that leaves late does not delete it.
   api::Transaction transaction;
   transaction.then.emplace_back(
       api::TxnPut{.key = key_, .value = std::move(candidacy_.value), .lease = candidacy_.lease});

@@ -1,10 +1,12 @@
 #pragma once
-// Waits for a lock, or to win an election, by etcd's recipe. Each candidate has a key below NAME/ with its
-// lease. The oldest key is first, and each other one waits for the end of the key created right before it.
-// `cairn lock`, the library and etcd's services run this op, and `etcdctl lock` uses the same keys.
+// Acquires a lock or wins an election with etcd's recipe. Each candidate puts a key below NAME/
+// with its lease. The oldest key is first, and every other candidate waits for the deletion of its
+// predecessor. `cairn lock`, the library and etcd's services run this op, and `etcdctl lock` uses
+// the same keys.
 //
-// The op ends with ok when its key is first, and with kNotFound if that key is gone by then. Once it has its
-// key, it outlasts any time without a leader. While it waits, it has an empty output about every second.
+// The op succeeds when its key is first, and ends with kNotFound if the key is gone by then. Once
+// the key exists, the op retries while the cluster is unavailable. While it waits, it emits an
+// empty output about once a second.
 
 #include <cstdint>
 #include <optional>
@@ -23,30 +25,30 @@ struct Candidacy {
   std::string name = {};
   std::string value = {};
   api::LeaseId lease = 0;
-  std::uint32_t grant_seconds = 0;  ///< Not 0: the op first grants the lease, for so long.
-  /// Selects the keys below `prefix` that are candidates. Null: all keys are, as in etcd.
+  std::uint32_t grant_seconds = 0;  ///< If not 0, the op first grants the lease with this TTL.
+  /// Selects the keys below `prefix` that are candidates. If null, all keys are, as in etcd.
   bool (*is_candidate)(const api::Entry& entry, const std::string& prefix) = nullptr;
-  /// The watch of the preceding key uses `stale` and `wait_ms` from this query.
+  /// Supplies `stale` and `wait_ms` for the watch of the predecessor.
   WatchQuery watch = {.stale = true};
 };
 
-/// The key of a lease in a queue, as etcd spells it.
+/// Returns the key of a lease in the queue `name`, spelled as in etcd.
 [[nodiscard]] std::string KeyInQueue(const std::string& name, api::LeaseId lease);
-/// Finds the first entry of a queue.
+/// Returns the query that finds the first entry of the queue `name`.
 [[nodiscard]] Query FirstInQueue(const std::string& name);
 
 class Queue final : public Compound {
  public:
-  /// The session must outlive the op. A lease that has a key in the queue keeps its place.
+  /// The session must outlive the op. A lease that is already in the queue keeps its position.
   Queue(Session* session, Candidacy candidacy, const Terms& terms = {});
 
   [[nodiscard]] const std::string& key() const { return key_; }
-  /// After a good end: the revision that created the key, and one at which it was first.
+  /// After success, return the key's creation revision, and a revision at which the key was first.
   [[nodiscard]] Revision created() const { return created_; }
   [[nodiscard]] Revision revision() const { return revision_; }
 
-  /// Gives up: the op deletes its key, and ends with kUnavailable. It keeps a key that may have been first
-  /// before the op began, or that somebody has written since. It may void the open call: call Next.
+  /// Deletes the key and ends the op with kUnavailable. Keeps a key that may have been first before
+  /// the op began, or that was written since. May abandon the call in flight, so call Next.
   void Leave();
 
  private:
@@ -54,8 +56,8 @@ class Queue final : public Compound {
     kNew,
     kGranting,
     kEntering,
-    kLooking,  ///< Reads its own key and the preceding key.
-    kWaiting,  ///< Waits for the deletion of the preceding key.
+    kLooking,  ///< Reads the op's own key and its predecessor.
+    kWaiting,  ///< Waits for the deletion of the predecessor.
     kLeaving,
     kDeleting,
   };
@@ -74,13 +76,13 @@ class Queue final : public Compound {
   Candidacy candidacy_;
   const std::string key_;
   Phase phase_ = Phase::kNew;
-  Status why_;  // it leaves; ok: it stays
+  Status why_;  // Ok unless the op is leaving the queue.
   Revision created_ = 0;
   Revision written_ = 0;
   Revision revision_ = 0;
   bool may_delete_ = false;
-  bool has_key_ = false;             // The last read has found its own key.
-  std::optional<api::Entry> found_;  // The preceding key.
+  bool has_key_ = false;  // The last scan found the op's own key.
+  std::optional<api::Entry> found_;
   std::optional<Write> grant_;
   std::optional<Transact> write_;
   std::optional<Scan> scan_;

@@ -1,6 +1,6 @@
 #pragma once
-// The entries of a range at one revision, part by part. Each output has at least one entry. A range that fits
-// into one part, in ascending order of its keys, takes one call.
+// Reads the entries of a range at one revision, part by part. Each output has at least one entry. A
+// range in ascending key order that fits into one part takes a single call.
 
 #include <memory>
 #include <optional>
@@ -19,10 +19,10 @@ class Scan final : public Compound {
   ~Scan() override;
 
   [[nodiscard]] const Summary& summary() const { return summary_; }
-  /// With an output: true if it is certainly the last one. False does not promise another output.
+  /// Returns true if the current output is certainly the last. False does not promise another.
   [[nodiscard]] bool IsAtLastOutput() const;
-  /// Begins again, at the same revision if one was read: the entries and the summary will be the same,
-  /// though the outputs may be cut elsewhere.
+  /// Starts over, at the same revision if one was read. The entries and the summary will be the
+  /// same, but may be split into outputs differently.
   void Restart();
 
  private:

@@ -89,7 +89,7 @@ void Session::End(const Request& request, const api::Answer& outcome, Micros now
   } else if (outcome.code == Code::kFull) {
     refused_ = true;
   } else if (outcome.code == Code::kUnknownOutcome && outcome.slot > 0) {
-    Renew();  // The cluster has forgotten the session, and will apply none of its requests.
+    Renew();  // The cluster has evicted the session, and will apply none of its requests.
   } else if (outcome.code == Code::kUnknownOutcome) {
     abandoned_ = std::max(abandoned_, request.sequence);
   }

@@ -1,12 +1,13 @@
 #pragma once
-// A client's session (R10), by which the cluster recognizes a retry (core/kv/sessions.h). A door has one for
-// each author. It is not thread-safe.
+// A client's session lets the cluster recognize retries (R10, core/kv/sessions.h). A client port
+// keeps one session for each author. Not thread-safe.
 //
-// A write that ends without a certain outcome is abandoned: a copy of it may still be on its way. The cluster
-// refuses that copy once it has applied a request of the same session whose first_open is greater. So that no
-// later write overtakes an abandoned one,
-//   - a new write waits until all writes before the abandoned one have ended, and
-//   - the session is not renewed until such a request was decided, or the cluster has forgotten the session.
+// A write that ends with an unknown outcome is abandoned, and a copy may still be in flight. The
+// cluster rejects that copy once it has applied a request of the session with a greater first_open.
+// Two rules keep later writes from overtaking an abandoned write:
+// - A new write waits until all writes before the abandoned one have ended.
+// - The session is not renewed until a request with a greater first_open is decided, or the cluster
+//   has evicted the session.
 
 #include <functional>
 #include <optional>
@@ -18,47 +19,47 @@
 
 namespace cairn::ops {
 
-/// A session that was idle for this long is replaced by a new one. This is half the time for which
-/// the cluster keeps a session (kSessionRest of base/common/limits.h). If a session was evicted, the
-/// cluster can't tell whether a request is a retry, and must not apply it. A shorter time would
-/// fill the cluster's table with unused sessions.
+/// A session that was idle for this long is replaced. This is half the time for which the cluster
+/// keeps a session (kSessionRest in base/common/limits.h): after an eviction it can't recognize
+/// retries, and must not apply them. A shorter time would fill its table with unused sessions.
 inline constexpr Micros kSessionIdle = 15'000'000;
 
-/// Whether a block has run the request, whatever came of it, and its session remembers that.
+/// Returns true if a block executed the request, with any result, and the session recorded that.
 [[nodiscard]] bool WasRecorded(const api::Answer& outcome);
 
 class Session {
  public:
-  /// Who finds the decided slot that a new session needs as its base.
+  /// How a new session obtains its base, which is a decided slot.
   enum class Base : std::uint8_t {
-    kByHello,   ///< The first write asks the node.
-    kByDriver,  ///< The driver calls Stamp before each transmission.
+    kByHello,   ///< The first write sends Hello to the node.
+    kByDriver,  ///< The driver calls StampBase before each transmission.
   };
 
-  /// `random` returns the id for each new session, the first one included.
+  /// `random` supplies the id of each new session, including the first.
   explicit Session(std::function<std::uint64_t()> random, Base base = Base::kByHello);
 
-  /// Begins a new session if this one was idle for too long or was refused, and may be left. True if it
-  /// did: a slot that the driver knows as decided may then be too old for a base.
+  /// Starts a new session if IsExpired, and returns true if it did. The decided slot that the
+  /// driver knows may then be too old to serve as the base.
   bool Freshen(Micros now);
-  /// The session is due for renewal, and only an abandoned write prevents that.
+  /// Returns true if the session is due for renewal, and only an abandoned write prevents it.
   [[nodiscard]] bool NeedsFence(Micros now) const;
   [[nodiscard]] bool NeedsHello() const { return by_hello_ && !base_; }
-  /// `decided` is a slot that is known as decided now. The base only falls, which is always safe: the
-  /// cluster only treats the session as evicted sooner.
+  /// Sets or lowers the base to `decided`, a slot known as decided. A lower base is always safe:
+  /// the cluster only treats the session as evicted sooner.
   void Learn(Slot decided);
-  /// Learns, and sets the base of a numbered request, which may be of an earlier session. Not for a write
-  /// in doubt: a lower base could get it applied below the old one, and a copy with the old base would then
-  /// pass for a new request once the session is evicted.
+  /// Calls LowerBase and sets the base of a numbered request, which may belong to an earlier
+  /// session. Must not be used on a write in doubt: a lower base could get it applied below the old
+  /// base, and after an eviction a copy with the old base would pass for a new request.
   void Stamp(Request* request, Slot decided);
 
-  /// Sets client, sequence, first_open and base. False: the request must wait until others have ended.
+  /// Sets client, sequence, first_open and base. Returns false if earlier writes must end first.
   [[nodiscard]] bool Number(Request* request, Micros now);
-  /// The request is not sent any more. `outcome` is what its caller is told.
+  /// Records that the request will not be sent again. `outcome` is the result that its caller gets.
   void End(const Request& request, const api::Answer& outcome, Micros now);
 
   [[nodiscard]] ClientId id() const { return id_; }
-  /// No write is open or abandoned, and the next one would begin a new session: the object may be dropped, once no op points to it.
+  /// Returns true if no write is in flight or abandoned, and the next write would start a new
+  /// session. The object may then be destroyed, once no op points to it.
   [[nodiscard]] bool IsSpent(Micros now) const { return IsDue(now) && abandoned_ == 0; }
 
  private:
@@ -71,9 +72,9 @@ class Session {
   Sequence next_ = 1;
   std::optional<Slot> base_;
   Micros last_use_ = 0;
-  bool refused_ = false;        // the cluster had no room for a request
-  Sequence abandoned_ = 0;      // the last write that may still be applied; 0: none
-  std::vector<Sequence> open_;  // ascending
+  bool refused_ = false;        // The cluster answered a request with kFull.
+  Sequence abandoned_ = 0;      // The last write that may still be applied; 0 if none.
+  std::vector<Sequence> open_;  // Ascending.
 };
 
 }  // namespace cairn::ops

@@ -8,7 +8,7 @@
 namespace cairn::ops {
 namespace {
 
-/// Up to this limit, a second call for the values costs less than all values of the range may.
+/// Up to this limit, a second call for the values is cheaper than reading all values may be.
 constexpr std::uint64_t kFewValues = 16;
 constexpr std::size_t kKeysOfACall = 256;
 

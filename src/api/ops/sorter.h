@@ -1,7 +1,7 @@
 #pragma once
-// A range in the order of another field than the key. A pass over the range keeps the first entries of that
-// order that are not yet put out, as many as the limit and Query::memory allow. Values that neither decide
-// the order nor fit are left out of the pass, and read afterwards in the sorted order.
+// Scans a range sorted by a field other than the key. Each pass reads the whole range and keeps the
+// next entries in sort order, as many as the limit and ScanQuery::max_buffer_bytes allow. Values
+// that are not the sort field and don't fit are skipped, and fetched afterwards in sorted order.
 
 #include <optional>
 #include <vector>
@@ -23,7 +23,7 @@ class Sorter final : public Source {
   void Keep(api::Entry entry);
   void EndPass();
   void HandOut();
-  /// Asks for the next entries of `kept_` with their values.
+  /// Requests the values of the next entries in `buffer_`.
   void LoadValues();
   void TakeValues();
   [[nodiscard]] auto Order() const {
@@ -31,14 +31,14 @@ class Sorter final : public Source {
   }
 
   Phase phase_ = Phase::kNew;
-  bool heads_only_;  // the passes read no values
+  bool heads_only_;  // Passes read no values.
   std::optional<Ascent> read_;
   std::optional<Call> load_;
-  std::vector<api::Entry> kept_;  // in a pass: a heap with the last one on top; after it: sorted
+  std::vector<api::Entry> kept_;  // A max-heap during a pass, and sorted after it.
   std::size_t bytes_ = 0;
-  std::size_t next_ = 0;                // in kept_
-  std::optional<api::Entry> done_;      // the last entry of the earlier passes
-  std::optional<api::Entry> left_out_;  // the first entry for which this pass had no room
+  std::size_t next_ = 0;                // Index into buffer_.
+  std::optional<api::Entry> done_;      // The last entry of the earlier passes.
+  std::optional<api::Entry> left_out_;  // The first entry that did not fit in this pass.
 };
 
 }  // namespace cairn::ops

@@ -1,5 +1,5 @@
 #pragma once
-// One way to read the entries of a query: in the order of the keys, against it, or sorted. Scan chooses.
+// The base class of ForwardScan, ReverseScan and SortedScan, among which Scan (scan.h) chooses.
 
 #include <utility>
 
@@ -22,7 +22,7 @@ class Source : public Compound {
     return shape().count_only || (shape().limit != 0 && summary_.returned == shape().limit);
   }
 
-  /// Takes the revision of the first read. All later ones are made at it.
+  /// Records the revision of the first read. All later reads use that revision.
   void Pin(Revision revision, Slot slot) {
     if (summary_.revision == 0) {
       summary_.revision = query_.revision = revision;
@@ -30,13 +30,13 @@ class Source : public Compound {
       query_.goes_on = true;
     }
   }
-  /// Notes the first entry that the limit leaves out.
+  /// Records the first key that the limit cuts off; later calls have no effect.
   void LeaveOut(const std::string& key) {
     if (!std::exchange(summary_.more, true)) {
       summary_.next = key;
     }
   }
-  /// A query for keys of this one, in their order. In the present, the node keeps its state for more.
+  /// Returns a query for [from, to). At the current revision, the node keeps a snapshot for more.
   [[nodiscard]] Query Within(std::string from, std::string to, const Shape& how) const {
     Query within = query_;
     within.from = std::move(from);

@@ -22,7 +22,7 @@ void CollectGets(api::Transaction* transaction, std::vector<api::TxnGet*>* gets)
   }
 }
 
-/// Requires: the operation is no transaction.
+/// Requires: the operation is not a nested transaction.
 api::KeySpan KeysOf(const api::TxnOperation& operation) {
   if (const auto* put = std::get_if<api::TxnPut>(&operation)) {
     return {put->key};
@@ -39,7 +39,7 @@ bool Overlap(const api::KeySpan& one, const api::KeySpan& other) {
   return begins_before_end(one, other) && begins_before_end(other, one);
 }
 
-/// Whether a node may leave entries out of the result. It never leaves out one entry of the present.
+/// Returns true if a node may omit entries from the result. It always returns a lone current entry.
 bool MayBeCut(const api::Transaction& transaction) {
   int entries = 0;
   return api::AnyOperation(transaction, [&entries](const api::TxnOperation& operation) {
@@ -49,7 +49,7 @@ bool MayBeCut(const api::Transaction& transaction) {
   });
 }
 
-/// Filters, sorts and cuts all entries of a range. True if the limit has left some out.
+/// Filters, sorts and limits all entries of a range. Returns true if the limit cut some off.
 bool Reshape(const Shape& shape, std::vector<api::Entry>* entries) {
   std::erase_if(*entries, [&](const api::Entry& entry) {
     return !shape.filter.Admits(entry.revision, entry.created);
@@ -153,7 +153,7 @@ void Transact::TakeAnswer() {
     parts = std::move(result).value().parts;
   }
   const bool listed = List(succeeded() ? transaction_.then : transaction_.otherwise, 0, &parts);
-  // Without its result, only a put shows that the revision is the transaction's own.
+  // Without the result, only a put proves that the transaction created the answer's revision.
   const auto puts = [](const Ran& ran) {
     return std::holds_alternative<api::TxnPut>(*ran.operation);
   };
@@ -241,7 +241,7 @@ Shape Transact::ShapeOf(const api::TxnGet& get) const {
       place != gets_.end()
           ? shapes_[static_cast<std::size_t>(place - gets_.begin())]
           : Shape{.limit = get.limit, .keys_only = get.keys_only, .count_only = get.count_only};
-  shape.finds_next = !shape.counts;  // Either tells whether there are more.
+  shape.finds_next = !shape.counts;  // Either flag computes `more`.
   return shape;
 }
 

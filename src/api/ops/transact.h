@@ -1,13 +1,15 @@
 #pragma once
-// A transaction with its whole answer. The result that a node returns has a limit, and holds nothing of the
-// past. What it leaves out is read after the commit, as the operation saw it.
+// Runs a transaction and outputs its complete result. A node's own result is limited in size and
+// omits gets at past revisions, so the op reads the rest after the commit, as each operation saw
+// it.
 //
-// The output follows the operations that ran, in order; a transaction within comes before its own operations.
-// Each has one output or more, and the last of them has Piece::last. The op ends with ok whether or not the
-// comparisons held. After the commit it tries for Terms::past_patience, and never ends with kUnavailable.
+// The outputs follow the executed operations in order; a nested transaction precedes its own
+// operations. Each operation has at least one output. The op succeeds whether or not the
+// comparisons held. After the commit it retries for Timeouts::past_read_timeout, and never ends
+// with kUnavailable.
 //
-// A node forgets old results (core/kv/recent_results.h). The op then reads the whole answer from the past. That is
-// impossible if a transaction within ran, or a delete without any put: the op ends with kUnknownOutcome.
+// Nodes drop old results (core/kv/recent_results.h). The op then rebuilds the result from past
+// revisions, or ends with kUnknownOutcome if a nested transaction, or a delete but no put, ran.
 
 #include <memory>
 #include <optional>
@@ -21,48 +23,47 @@
 
 namespace cairn::ops {
 
-/// What an output belongs to. Its entries are those that a get found, or a put or delete replaced.
+/// Describes one output, whose entries are those that a get found, or a put or delete replaced.
 struct Piece {
-  std::size_t index = 0;  ///< Among the operations that ran, as in TxnResult::parts.
-  const api::TxnOperation* operation = nullptr;  ///< Valid as long as the op.
-  std::size_t depth = 0;                         ///< Number of transactions within that enclose it.
-  /// The store's revision after the operation: the transaction has its own from its first change on.
+  std::size_t index = 0;  ///< Index among the executed operations, as in TxnResult::parts.
+  const api::TxnOperation* operation = nullptr;  ///< Valid as long as the op exists.
+  std::size_t depth = 0;                         ///< Number of nested transactions around it.
+  /// The store's revision after the operation. It advances at the transaction's first change.
   Revision revision = 0;
-  bool last = false;  ///< The operation has no further output, and the two fields below are set.
-  /// Of a get: keys in its range with Shape::counts, else entries. Of a delete: keys deleted. Of a
-  /// transaction: 1 if its comparisons held.
+  bool last = false;  ///< This is the operation's last output, and `count` and `more` are set.
+  /// Get: the keys in the range with ScanShape::wants_count, else the entries returned. Delete: the
+  /// keys deleted. Nested transaction: 1 if its comparisons held.
   std::uint64_t count = 0;
-  bool more = false;  ///< The limit of a get has left entries out.
+  bool more = false;  ///< A get's limit cut off entries.
 };
 
 class Transact final : public Compound {
  public:
-  /// `shapes` is empty, or has one for each TxnGet, in the order of writing (`then` before `otherwise`, depth
-  /// first). A shape replaces the get's limit, keys_only and count_only. The op fails with kUsage, and sends
-  /// nothing, if the transaction breaks a limit.
+  /// `shapes` is empty, or has one shape for each TxnGet (`then` before `otherwise`, depth first),
+  /// which overrides the get's limit, keys_only and count_only. If the transaction exceeds a limit,
+  /// the op sends nothing and fails with kUsage.
   Transact(Session* session, api::Transaction transaction, std::vector<Shape> shapes = {},
            const Terms& terms = {});
 
-  /// Runs the transaction as a read, which takes no block and needs no right to write. `stale`: as in
-  /// api::RangeCall. Requires: api::IsReadOnly, and the op has not begun.
+  /// Runs the transaction as a read, which needs no block and no write permission. For `stale`, see
+  /// api::RangeCall. Requires: api::IsReadOnly holds, and the op has not started.
   void RunAsRead(bool stale) { stale_read_ = stale; }
-  /// Leaves the values of the gets out of the node's result, which is then small, and reads them after the
-  /// commit. Requires: the op has not begun, and has a shape for each get.
+  /// Keeps the node's result small by reading the values of the gets after the commit. Requires:
+  /// the op has not started, and has a shape for each get.
   void DeferValues() { defers_values_ = true; }
 
-  /// With an output.
+  /// Describes the current output.
   [[nodiscard]] const Piece& piece() const { return piece_; }
-  /// The transaction was decided and has run. This is known before the first output, as are the two below.
+  /// Is false with RunAsRead. Like succeeded() and answer(), it is final before the first output.
   [[nodiscard]] bool applied() const override { return applied_ && !stale_read_.has_value(); }
   [[nodiscard]] bool succeeded() const { return answer_.code == Code::kOk; }
-  /// The node's answer, with revision and slot, and without its value. Also set if the node refused it.
+  /// Returns the node's answer, with revision and slot but no value. Also set after a refusal.
   [[nodiscard]] const api::Answer& answer() const { return answer_; }
 
-  /// Puts the same answer out again, and sends no write. Requires: the transaction has run.
+  /// Outputs the same result again, without a write. Requires: the transaction has run.
   void Restart();
 
  private:
-  /// An operation that ran.
   struct Ran {
     const api::TxnOperation* operation = nullptr;
     std::size_t depth = 0;
@@ -85,17 +86,17 @@ class Transact final : public Compound {
   Session* session_;
   api::Transaction transaction_;
   std::vector<Shape> shapes_;
-  std::vector<api::TxnGet*> gets_;  // as shapes_
+  std::vector<api::TxnGet*> gets_;  // Parallel to shapes_.
   std::optional<Write> write_;
-  std::optional<bool> stale_read_;  // set by RunAsRead
+  std::optional<bool> stale_read_;  // Set by RunAsRead.
   std::optional<Call> read_;
   api::Answer answer_;
   bool defers_values_ = false;
   bool applied_ = false;
-  bool forgotten_ = false;  // the node no longer had the result
-  bool is_lost_ = false;    // and the past does not tell it
+  bool forgotten_ = false;  // The node no longer had the result.
+  bool is_lost_ = false;    // The result can't be rebuilt from past revisions.
   std::vector<Ran> ran_;
-  std::size_t next_ = 0;  // in ran_
+  std::size_t next_ = 0;  // Index into executed_.
   std::unique_ptr<Scan> scan_;
   Piece piece_;
 };

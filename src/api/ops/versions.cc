@@ -3,7 +3,7 @@
 namespace cairn::ops {
 
 void Versions::Advance() {
-  Revision from = 0;  // the newest
+  Revision from = 0;  // Starts at the newest version.
   if (call_) {
     api::RangePart& part = call_->part();
     count_ += part.entries.size();

@@ -1,5 +1,5 @@
 #pragma once
-// The versions of one key, newest first, part by part.
+// Lists the versions of one key, newest first, part by part.
 
 #include <optional>
 #include <string>
@@ -11,12 +11,12 @@ namespace cairn::ops {
 
 class Versions final : public Compound {
  public:
-  /// `limit` 0: all that are not compacted. A key without versions ends with ok, and count() is 0.
+  /// A `limit` of 0 lists all uncompacted versions. A key without versions succeeds with count() 0.
   Versions(std::string key, std::uint64_t limit, const Terms& terms = {})
       : Compound(terms), key_(std::move(key)), limit_(limit) {}
 
   [[nodiscard]] std::uint64_t count() const { return count_; }
-  /// Of the last part: where it was read, and the first revision that can be read (0: all can).
+  /// Return the last part's slot, and the first readable revision (0 if nothing is compacted).
   [[nodiscard]] Slot slot() const { return slot_; }
   [[nodiscard]] Revision compacted() const { return compacted_; }
 

@@ -45,7 +45,7 @@ void Watch::Advance() {
     return Deliver();
   }
   if (phase_ == Phase::kPrevious && call_->status().code() == Code::kCompacted) {
-    return AskChanges();  // That answer names where reads go on, which is not where watches do.
+    return AskChanges();  // The first readable revision differs for watches, so ask again.
   }
   if (!call_->status().ok()) {
     compacted_ = std::get<api::Answer>(call_->reply()).revision;
@@ -89,7 +89,7 @@ void Watch::AskChanges() {
 
 void Watch::TakeChanges() {
   part_ = std::move(call_->part());
-  // The node has passed the revision of which a part was put out, and has no change of it: a restore lost it.
+  // If the node has passed a partly output revision and has no change of it, a restore lost it.
   const Revision next = part_.entries.empty() ? part_.revision + 1 : part_.entries[0].revision;
   if (position_.skip != 0 && next > position_.revision + 1) {
     compacted_ = std::max(compacted_, next);
@@ -110,7 +110,8 @@ void Watch::Deliver() {
   const std::vector<api::Entry>& changes = part_.entries;
   for (; ready_ < changes.size() && bytes_ < kMaxRangeBytes; ++ready_) {
     const api::Entry& change = changes[ready_];
-    // If a transaction deletes what it has put, the node tells of that put, which no revision ever had.
+    // If a transaction deletes its own put, the node reports that put as the previous version,
+    // although no revision ever had it. Read the real one.
     if (query_.previous && change.version != 1 &&
         part_.previous[ready_].revision == change.revision) {
       return Ask(Phase::kPrevious, {.from = change.key,
@@ -123,13 +124,13 @@ void Watch::Deliver() {
     }
   }
   const std::size_t end = ready_;
-  const Position& start = *query_.after;  // of this part
+  const Position& start = *query_.after;
   if (end == changes.size()) {
     position_ = {part_.revision, part_.place,
                  start.skip - static_cast<std::uint32_t>(std::min<std::size_t>(start.skip, end))};
     phase_ = Phase::kIdle;
   } else {
-    // The node's place of a change is unknown, because it also counts changes outside the range.
+    // The node's offset of this change is unknown, since it also counts changes outside the range.
     const Revision next = changes[end].revision;
     const auto first = std::ranges::lower_bound(changes, next, {}, &api::Entry::revision);
     position_ = {

@@ -1,8 +1,8 @@
 #pragma once
-// The changes of a range, in order, each once. A watch ends only when it fails: with kCompacted if its
-// position can no longer be read, and with kUnavailable if its patience is over. Restart takes it up again.
+// Outputs the changes of a range in order, each exactly once. A watch ends only by failing, such as
+// with kCompacted if its position is unreadable, or kUnavailable on a timeout. Restart resumes it.
 //
-// Every answer of the node gives an output. One without entries reports progress. A large revision takes several.
+// Each reply yields an output; an empty one reports progress. A large revision may take several.
 
 #include <optional>
 #include <string>
@@ -13,46 +13,46 @@
 
 namespace cairn::ops {
 
-/// How far a watch has come.
+/// The point up to which a watch has output changes.
 struct Position {
-  Revision revision = 0;    ///< All changes up to this revision were put out: it is complete.
-  std::uint32_t place = 0;  ///< So were this many changes of the next one, as the node counts them,
-  std::uint32_t skip = 0;   ///< and this many changes in the range after those.
+  Revision revision = 0;    ///< The last revision that was output completely.
+  std::uint32_t place = 0;  ///< The node's offset into the next revision.
+  std::uint32_t skip = 0;   ///< Further changes in the watched range that were output.
 
-  /// The next revision may have been put out in part. The rest of it follows without a wait.
+  /// Returns true if the next revision may be partly output. Its rest follows without a wait.
   [[nodiscard]] bool within() const { return place != 0 || skip != 0; }
   friend bool operator==(const Position&, const Position&) = default;
 };
 
 struct WatchQuery {
   std::string from = {};
-  std::string to = {};  ///< Exclusive. Empty: there is no upper end.
-  /// None: from now on. The first output then has no entries, and position() tells the revision.
+  std::string to = {};  ///< Exclusive; empty means no upper bound.
+  /// If unset, the watch starts now: the first output is empty, and position() has the revision.
   std::optional<Position> after = {};
-  bool previous = false;  ///< Watch::previous is wanted.
+  bool previous = false;  ///< Fills Watch::previous().
   bool keys_only = false;
-  bool stale = false;  ///< "Now" is the node's own revision, and the node needs no leader.
-  bool goes_on =
-      false;  ///< `after` is from an earlier watch, so a compaction since does not matter.
-  std::uint32_t wait_ms =
-      1000;  ///< How long the node may wait for a change before it reports progress.
+  bool stale = false;  ///< "Now" is the node's local revision, so the node needs no leader.
+  /// `after` is from an earlier watch; ignore later compactions.
+  bool goes_on = false;
+  /// How long the node waits for a change before it reports progress.
+  std::uint32_t wait_ms = 1000;
 };
 
 class Watch final : public Compound {
  public:
   explicit Watch(WatchQuery query, const Terms& terms = {});
 
-  /// With an output, if it was asked for: what the key of each entry had at the revision before; an entry
-  /// without a key if it had nothing, or if the change creates it.
+  /// Returns each output entry's version at the preceding revision, if WatchQuery::previous is set.
+  /// That version has an empty key if the key did not exist, or if the change creates it.
   [[nodiscard]] std::vector<api::Entry>& previous() { return previous_; }
-  /// After the last output.
+  /// Returns the position after the latest output.
   [[nodiscard]] const Position& position() const { return position_; }
-  /// The first revision that can be read, as the node last told; 0: all can. Also set after kCompacted.
+  /// Returns the first readable revision as last reported (0: all). Also set after kCompacted.
   [[nodiscard]] Revision compacted() const { return compacted_; }
 
-  /// Goes on from a position that this watch had, also after its end. It voids the open call.
+  /// Resumes from a position that this watch had, even after its end. Abandons the call in flight.
   void Restart(Position position);
-  /// The next output comes without a wait for changes. It may void the open call: call Next.
+  /// Makes the next output come without waiting for changes. May abandon a call, so call Next.
   void Hurry();
 
  private:
@@ -65,16 +65,16 @@ class Watch final : public Compound {
   void TakeChanges();
   void Deliver();
 
-  WatchQuery query_;  // `after` is where the present part begins
+  WatchQuery query_;  // `after` is the start of the current part.
   Position position_;
   Revision compacted_ = 0;
   Phase phase_ = Phase::kIdle;
   bool hurries_ = false;
   std::optional<Call> call_;
   api::RangePart part_;
-  std::size_t ready_ = 0;  // entries of the part whose previous values are known
-  std::size_t done_ = 0;   // entries of the part that were put out
-  std::size_t bytes_ = 0;  // of the previous values that were read since the last output
+  std::size_t ready_ = 0;  // Entries of the part whose previous versions are known.
+  std::size_t done_ = 0;   // Entries of the part that were output.
+  std::size_t bytes_ = 0;  // Size of the previous versions read since the last output.
   std::vector<api::Entry> previous_;
 };
 

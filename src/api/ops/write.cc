@@ -7,7 +7,7 @@
 namespace cairn::ops {
 namespace {
 
-/// A write that waits for its number looks again after half the time that it has waited, within these bounds.
+/// A write that waits for a sequence number polls after half its wait so far, within these bounds.
 constexpr Micros kShortestLook = 500;
 constexpr Micros kLongestLook = 10'000;
 
@@ -57,7 +57,7 @@ Step Write::Next(Micros now) {
   if (phase_ == Phase::kRefused) {
     phase_ = Phase::kPausing;
     again_ = now + kPause;
-    // A transmission that the node has no time to refuse would make a certain outcome unknown.
+    // Don't retry if the refusal could come too late: that would make a certain outcome unknown.
     const Micros refusal_time = now - std::min(now, sent_at_);
     if (sent_.SurelyRefused() && again_ + refusal_time + refusal_time / 4 >= until_) {
       again_ = until_;
@@ -88,7 +88,7 @@ Step Write::Prepare(Micros now) {
     if (const Step step = fence_->Next(now); !fence_->ended()) {
       return step;
     }
-    // The fence stands if it was decided, also as the request of a session that is forgotten.
+    // The fence holds if it was decided, even as the request of an evicted session.
     const api::Answer fenced = std::move(fence_->answer());
     fence_.reset();
     const bool is_unknown = fenced.code == Code::kUnknownOutcome;

@@ -1,7 +1,7 @@
 #pragma once
-// One request, which is sent again until its outcome is certain (api/transmissions.h) and is applied at most
-// once. After Cancel or the deadline it is never sent again, and it can't be applied after a write that
-// began later in its session was acknowledged (session.h).
+// Sends one request, and retries until its outcome is certain (api/transmissions.h). The request is
+// applied at most once. After Cancel or the deadline it is never sent again, and it can't be
+// applied after a later write of its session was acknowledged (session.h).
 
 #include <memory>
 
@@ -14,30 +14,30 @@ namespace cairn::ops {
 
 class Write final : public Op {
  public:
-  /// The request needs op, key and value only. The session is not owned, and must outlive the write.
+  /// Only the request's op, key and value must be set. The session must outlive the write.
   Write(Session* session, Request request, const Terms& terms = {});
   ~Write() override;
 
-  /// Before the request itself it may send Hello, and an empty transaction that fences an old session.
+  /// May first send an empty transaction that fences an old session, and a Hello.
   [[nodiscard]] Step Next(Micros now) override;
-  /// Takes the reply to any transmission.
+  /// Accepts the reply to any transmission of the request.
   void Take(api::ReplyBody reply) override;
   void Cancel() override;
   void ExtendTimeout(Micros now) override;
 
-  /// After the end; status() has its code and message.
+  /// Returns the answer once the op has ended. status() has the same code and message.
   [[nodiscard]] api::Answer& answer() { return answer_; }
   [[nodiscard]] bool applied() const override;
-  /// Its client is 0 until it is numbered.
+  /// The request's `client` is 0 until it has a sequence number.
   [[nodiscard]] Request& request() { return std::get<api::Write>(call_).request; }
   /// Sets api::Write::may_read_result.
   void ExpectToReadResult() { std::get<api::Write>(call_).may_read_result = true; }
 
-  // A driver that keeps several transmissions open uses these in place of Next: Number, then for each
-  // transmission Stamp, call() and Sent, and Take for each reply, until ended() or Cancel.
-  /// True if the request has its number. False: try again when another write of the session has ended.
+  // A driver with several transmissions in flight replaces Next by AssignSequence, then StampBase,
+  // call() and OnSent for each transmission and OnReply for each reply, until ended() or Cancel.
+  /// Returns true if the request is numbered. If not, retry when another write has ended.
   [[nodiscard]] bool Number(Micros now);
-  /// Session::Stamp, unless the write is in doubt.
+  /// Calls Session::StampBase unless the write is in doubt.
   void Stamp(Slot decided);
   [[nodiscard]] const api::CallBody& call() const { return call_; }
   void Sent(Micros now);
