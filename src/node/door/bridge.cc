@@ -21,16 +21,16 @@
 namespace cairn::door {
 namespace {
 
-// Bytes of replies that ServeDeferred may create in one turn.
+// Limits the bytes of replies that ServeDeferred creates in one turn.
 constexpr std::size_t kPaidBytesATurn = std::size_t{4} << 20;
-// Bytes of replies by which the node may be ahead of the loop.
+// Limits how far the node's replies may run ahead of the port's loop.
 constexpr std::size_t kMostCrossingBytes = std::size_t{16} << 20;
-// Smaller replies are not counted: the server bounds their number.
+// Smaller replies are not counted, because the server limits their number.
 constexpr std::size_t kCountedReplyBytes = 4096;
-// Calls that were withdrawn, and that the node has not yet answered. Further calls wait.
+// With this many withdrawn calls still unanswered, new calls wait.
 constexpr std::size_t kMostWithdrawn = std::size_t{16} << 10;
 
-/// Its only prefix is longer than any key.
+/// Returns a caller whose only permitted prefix is longer than any key.
 const CallerPtr& CallerWithoutRights() {
   static const auto nobody = std::make_shared<const api::Caller>(
       api::Caller{.name = "nobody", .prefixes = {std::string(kMaxKeyBytes + 1, '-')}});
@@ -57,7 +57,7 @@ std::size_t CountedBytesOf(const api::ReplyBody& reply) {
   return bytes < kCountedReplyBytes ? 0 : bytes;
 }
 
-/// The reply may be large, and its receiver has made no room for it.
+/// Returns whether the reply may be large and its receiver has no reservation for it.
 bool NeedsRoom(const InboundCall& call) {
   if (call.address.awaited != 0) {
     return false;
@@ -74,7 +74,7 @@ bool NeedsRoom(const InboundCall& call) {
          std::holds_alternative<api::ReceiptCall>(call.body);
 }
 
-/// Leaves `from` empty. The two keep their memory.
+/// Appends `from` to `to` and leaves it empty. The allocated buffers are reused.
 template <typename Item>
 void MoveBatch(std::vector<Item>* from, std::vector<Item>* to) {
   if (to->empty()) {
@@ -138,7 +138,7 @@ Micros Bridge::SinceLastTurn() const {
   return std::max(system::MonotonicNow(), last) - last;
 }
 
-// The thread of the loop.
+// The loop's thread.
 
 Result<CallerPtr> Bridge::WhoShows(const net::http::Request& request) const {
   const Result<std::string> name = CertifiedName(request);
@@ -298,12 +298,12 @@ void Bridge::Deliver() {
     WakeNode();
   }
   if (!side.waiting.empty()) {
-    // Before new calls take the room.
+    // The waiting calls go first, before new calls use up the freed capacity.
     Dispatch();
   }
 }
 
-// The thread of the node.
+// The node's thread.
 
 void Bridge::SetCallers(Callers callers, bool /*plain_links*/) {
   const std::lock_guard lock(mutex_);

@@ -1,11 +1,11 @@
 #pragma once
-// A door whose clients are served by a loop with a thread of its own (net/http/loop.h). Calls cross to the
-// node's thread in batches, and so do replies, with one wake-up for each batch. Neither thread waits for the
-// other's work. Task (task.h) is the way to make calls.
+// Bridge is the base of a client port whose clients are served by an event loop on its own thread
+// (net/http/loop.h). Calls cross to the node's thread in batches, and so do replies, with one
+// wake-up per batch. Neither thread waits for the other's work. Make calls through Task (task.h).
 //
-// The bridge bounds the bytes of open calls, and those of the replies that nobody has consumed yet. A call
-// beyond a bound waits for room before any work is done for it; it never fails for lack of room.
-// The node serves the reads of different client connections in turn.
+// The bridge limits the bytes of open calls and of unconsumed replies. A call over a limit waits
+// before any work is done for it, and never fails for lack of capacity. The node serves the reads
+// of different client connections round-robin.
 
 #include <atomic>
 #include <cstddef>
@@ -26,34 +26,34 @@
 
 namespace cairn::door {
 
-/// Who asks. Null: everybody if the cluster has no keys, and otherwise nobody, who has access to no key.
+/// An authenticated client. Null has full access if the cluster has no keys, and otherwise none.
 using CallerPtr = std::shared_ptr<const api::Caller>;
 
-/// The caller of what this program asks for itself. It may read everything.
+/// Returns the caller for the calls that the port makes for itself. It may read everything.
 [[nodiscard]] const CallerPtr& ThisProgram();
 
 class Bridge : public Door {
  public:
   struct Options {
-    bool has_keys = false;                                 ///< Only known clients may ask.
-    bool awaits_apply = false;                             ///< For all writes, as in InboundCall.
-    bool needs_authors = true;                             ///< Likewise.
-    bool takes_large_parts = false;                        ///< Likewise.
-    std::size_t most_write_bytes = std::size_t{32} << 20;  ///< Of the writes that the node has.
-    std::size_t most_reply_bytes = std::size_t{64}
-                                   << 20;  ///< Of the replies that are not released.
+    bool has_keys = false;  ///< Only known clients may make calls.
+    // These three flags are copied into every InboundCall.
+    bool awaits_apply = false;
+    bool needs_authors = true;
+    bool takes_large_parts = false;
+    /// For the writes in flight at the node.
+    std::size_t most_write_bytes = std::size_t{32} << 20;
+    std::size_t most_reply_bytes = std::size_t{64} << 20;    ///< For the replies not yet released.
     std::function<void(const std::string&)> warn = nullptr;  ///< Writes a line to the log.
   };
-  /// Takes the reply to a call.
   class Receiver {
    public:
     virtual ~Receiver() = default;
-    /// The receiver must pass `bytes` to Release when it has consumed the reply.
+    /// Handles the reply. The receiver must pass `bytes` to Release once it has consumed it.
     virtual void Receive(api::ReplyBody&& reply, std::size_t bytes) = 0;
-    /// The open call, which was hurried, has no change up to this revision. It stays open.
+    /// Reports that an interrupted watch has no change up to `revision`. The call stays open.
     virtual void ReceiveProgress(Revision /*revision*/) {}
   };
-  /// Names an open call.
+  /// Identifies an open call.
   using Ticket = std::size_t;
 
   explicit Bridge(const Options& options);
@@ -61,41 +61,43 @@ class Bridge : public Door {
   Bridge(const Bridge&) = delete;
   Bridge& operator=(const Bridge&) = delete;
 
-  // For any thread.
+  // Thread-safe.
   [[nodiscard]] net::http::Loop& loop() { return loop_; }
   [[nodiscard]] bool has_keys() const { return options_.has_keys; }
-  /// The client that has this token; null: there is none.
+  /// Returns the client that has this token, or null.
   [[nodiscard]] CallerPtr WhoHas(const std::string& token) const;
-  /// Like WhoHas, but also accepts the token that etcd's Authenticate returns (base/keys/login_token.h).
+  /// Like CallerForToken, but also accepts a login token of etcd's API (base/keys/login_token.h).
   [[nodiscard]] CallerPtr WhoHasLogin(const std::string& token) const;
-  /// Checks a call against the rights that the caller has now. The node checks them again when it serves the call.
+  /// Checks the caller's current permissions. The node checks them again when it serves the call.
   [[nodiscard]] bool Allows(const CallerPtr& caller, const api::CallBody& call) const;
-  /// No reply rests on a later state than this. All zero before the node's first turn.
+  /// Returns a state at least as new as that of any reply; all zero before the node's first turn.
   [[nodiscard]] NodeFacts facts() const;
-  /// How long ago the node's loop last came by.
+  /// Returns the time since the node's event loop last ticked this port.
   [[nodiscard]] Micros SinceLastTurn() const;
-  /// When the revision of the node's store last changed, on the clock of net::http::Loop::now.
+  /// Returns when the store's revision last changed, on the clock of net::http::Loop::now.
   [[nodiscard]] Micros changed_at() const { return changed_at_; }
 
-  // For the thread of loop().
-  /// The client that the request's certificate names. Otherwise Denied, with a sentence that the log gets,
-  /// too. Requires: the request has a peer.
+  // Only for the thread of loop().
+  /// Returns the client that the request's certificate names. Otherwise logs the reason and returns
+  /// kDenied. Requires: `request.peer` is not null.
   [[nodiscard]] Result<CallerPtr> WhoShows(const net::http::Request& request) const;
-  /// The node serves the call with the rights that the caller has then. `has_room`: the receiver has made
-  /// room for the reply, so the call does not wait for other receivers, which may be waiting for that room.
+  /// Submits a call. The node applies the permissions that the caller has when the call is served.
+  /// `has_reservation` means that the receiver has reserved capacity for the reply. The call then
+  /// does not wait for other receivers, which may themselves be waiting for that capacity.
   [[nodiscard]] Ticket Send(const CallerPtr& caller, const void* connection,
                             const api::CallBody& call, bool has_room, Receiver* receiver);
-  /// The receiver gets no reply. The node skips the call unless it has begun to serve it.
+  /// Abandons a call: the receiver gets no reply, and the node skips it unless it has begun.
   void Withdraw(Ticket ticket);
-  /// A watch waits no longer for changes, unless the node can report that it has none up to `revision`.
+  /// Makes a watch call return now. If it has no change up to `revision`, the node may instead
+  /// report progress and keep the call open.
   void Hurry(Ticket ticket, Revision revision);
   void Release(std::size_t bytes);
-  /// The replies that are not released have reached their bound, so that reads wait.
+  /// Returns whether the unreleased replies have reached their limit, so that reads must wait.
   [[nodiscard]] bool crowded() const { return reply_bytes_ >= options_.most_reply_bytes; }
-  /// Calls may be waiting for that reason.
+  /// Returns whether calls may be waiting for reply capacity.
   [[nodiscard]] bool delays() const { return crowded() || parks_; }
 
-  // For the node's thread.
+  // Only for the node's thread.
   [[nodiscard]] int descriptor() const override { return event_; }
   [[nodiscard]] bool MayReceive() override { return !node_.calls.empty() || has_mail_; }
   void Look() override;
@@ -122,19 +124,19 @@ class Bridge : public Door {
   [[nodiscard]] std::uint64_t unsent() const override { return unsent_; }
 
  private:
-  // In a ReturnAddress, `connection` is the ticket, `call_id` tells the uses of one ticket apart, `bytes`
-  // is the size of a write, and `awaited` is not 0 if the receiver has room.
+  // In a ReturnAddress, `connection` is the ticket, `call_id` distinguishes the uses of a ticket,
+  // `bytes` is the size of a write, and `awaited` is nonzero if the receiver has a reservation.
   struct Notice {
     ReturnAddress call;
-    std::optional<Revision> hurries_to;  // Nothing: it withdraws the call.
+    std::optional<Revision> hurries_to;  // Empty if the call is withdrawn.
   };
   struct Returned {
     Ticket ticket = 0;
     api::ReplyBody reply;
     std::size_t bytes = 0;
-    Revision progress = 0;  // If it is not 0, there is no reply, and the call stays open.
+    Revision progress = 0;  // If nonzero, there is no reply, and the call stays open.
   };
-  /// Returns the oldest call of each client connection in turn.
+  /// Returns the oldest call of each client connection, round-robin.
   class FairQueue {
    public:
     void Push(InboundCall call) { calls_.emplace(call.connection, std::move(call)); }
@@ -151,32 +153,32 @@ class Bridge : public Door {
   };
   struct LoopSide {
     struct Open {
-      Receiver* receiver = nullptr;  // null: withdrawn
+      Receiver* receiver = nullptr;  // Null if the call is withdrawn.
       ReturnAddress address;
     };
-    std::vector<Open> open;  // by ticket
+    std::vector<Open> open;  // Indexed by ticket.
     std::vector<Ticket> free;
     std::uint64_t next_id = 0;
-    std::map<std::uint64_t, InboundCall> waiting;  // for room, by id
+    std::map<std::uint64_t, InboundCall> waiting;  // Waiting for capacity, by call id.
     std::size_t write_bytes = 0;
-    std::size_t withdrawn = 0;  // calls that the node still has
+    std::size_t withdrawn = 0;  // Withdrawn calls that the node has not answered yet.
     Mail mail;
-    bool dispatches = false;  // at the end of this turn
+    bool dispatches = false;
     std::vector<Returned> replies;
   };
   struct NodeSide {
     struct Open {
-      std::uint64_t id = 0;  // 0: answered
+      std::uint64_t id = 0;  // 0 once the call is answered.
       bool withdrawn = false;
       bool hurried = false;
       Revision hurries_to = 0;
     };
-    std::vector<Open> open;  // by ticket
+    std::vector<Open> open;  // Indexed by ticket.
     Mail mail;
     std::deque<InboundCall> calls;
     FairQueue owed;
-    FairQueue parked;             // until there is room for their replies
-    bool prefers_parked = false;  // The two queues take turns.
+    FairQueue parked;             // Waiting for reply capacity.
+    bool prefers_parked = false;  // Alternates between the two queues.
     std::vector<ReturnAddress> hurried;
     std::vector<Returned> replies;
   };
@@ -190,9 +192,9 @@ class Bridge : public Door {
 
   void Collect();
   [[nodiscard]] bool IsAhead() const;
-  /// What the token or the certificate of a caller stands for now.
+  /// Returns the client that the caller's token or certificate maps to now.
   [[nodiscard]] const CallerPtr& PresentSelfOf(const CallerPtr& caller) const;
-  /// Gives the call the present rights of its caller. False: nobody waits for it, and it is answered.
+  /// Refreshes the caller's permissions. Answers a withdrawn call and returns false.
   [[nodiscard]] bool Admit(InboundCall* call);
   void Return(const ReturnAddress& to, api::ReplyBody&& reply);
 
@@ -201,20 +203,20 @@ class Bridge : public Door {
   LoopSide loop_side_;
   NodeSide node_;
   std::atomic<std::size_t> reply_bytes_ = 0;
-  std::atomic<std::size_t> crossing_bytes_ = 0;  // the part of them that no receiver has yet
+  std::atomic<std::size_t> crossing_bytes_ = 0;  // The part that no receiver has yet.
   std::atomic<bool> parks_ = false;
   std::atomic<std::uint64_t> unsent_ = 0;
   std::atomic<Micros> last_turn_;
   std::atomic<Micros> changed_at_ = 0;
   std::atomic<bool> has_mail_ = false;
-  mutable std::mutex mutex_;  // for the next six
+  mutable std::mutex mutex_;  // Guards the next six members.
   Mail mail_;
   std::vector<Returned> replies_;
   NodeFacts facts_;
-  std::map<Hash, CallerPtr> callers_;  // by the hashes of their tokens; the node's thread writes it
-  std::map<std::string, CallerPtr> certified_;  // the same by their names, and without their tokens
-  std::map<std::string, Hash, std::less<>> token_hashes_;  // by the names of their clients
-  mutable net::WarnLimiter refusals_{options_.warn};       // for the thread of the loop
+  std::map<Hash, CallerPtr> callers_;           // By token hash; the node's thread writes it.
+  std::map<std::string, CallerPtr> certified_;  // For certificates; without tokens.
+  std::map<std::string, Hash, std::less<>> token_hashes_;  // By client name.
+  mutable net::WarnLimiter refusals_{options_.warn};       // Only for the loop's thread.
   net::http::Loop loop_;
 };
 

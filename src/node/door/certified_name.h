@@ -1,8 +1,8 @@
 #pragma once
-// The name of the [[client]] table that a request's certificate selects.
+// Maps a request's client certificate to the name of a [[client]] table.
 //
-// A browser shows its certificate with every request, whichever page has caused it. So the certificate
-// counts only if the browser says that the request comes from its user or from a page of this very server.
+// A browser sends its certificate with every request, whichever page caused it. So the certificate
+// counts only if the browser reports that its user or a page of this server made the request.
 
 #include <string>
 
@@ -11,8 +11,8 @@
 
 namespace cairn::door {
 
-/// Denied, with the reason, if the certificate names nobody or does not count for this request.
-/// Requires: the request has a peer.
+/// Returns kDenied, with the reason, if the certificate names no client or does not count for this
+/// request. Requires: `request.peer` is not null.
 [[nodiscard]] Result<std::string> CertifiedName(const net::http::Request& request);
 
 }  // namespace cairn::door

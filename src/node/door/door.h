@@ -1,11 +1,11 @@
 #pragma once
-// The interface by which clients of one protocol reach a node. A door translates their messages
-// into calls (api/call.h), and the replies into their protocol. It decides nothing. The node serves
-// all its doors alike.
+// ClientPort is the interface through which the clients of one protocol reach a node. A port
+// translates their messages into calls (api/call.h), and the replies back into their protocol. It
+// makes no decisions, and the node treats all its ports alike.
 //
-// The door bounds the memory that clients can use in a node. If a connection has many open calls or
-// does not read its replies, the door accepts no further call from it until that changes. Other
-// clients are not affected, and nothing is lost: the kernel makes the client wait.
+// A port limits the memory that clients can use. It reads no further calls from a connection that
+// has many open calls or does not read its replies. Other clients are unaffected, and nothing is
+// lost, because the kernel makes the client wait.
 
 #include <cstdint>
 #include <functional>
@@ -28,68 +28,69 @@ namespace cairn::door {
 using engine::InboundCall;
 using engine::ReturnAddress;
 
-/// The state of a node that a door reports in the headers of its responses.
+/// The part of a node's state that its ports need, for example for response headers.
 struct NodeFacts {
-  std::uint64_t term = 0;  ///< The promised round, above the terms of the cluster's earlier eras.
-  NodeId leader = 0;       ///< 0: the node neither leads nor follows a leader.
-  Revision revision = 0;   ///< Of the node's store.
-  Revision compacted = 0;  ///< As in api::RangePart.
-  /// The node is about to stop: the door sends its clients elsewhere, and lets open calls end.
+  std::uint64_t term = 0;  ///< The promised round, offset to exceed the terms of earlier eras.
+  NodeId leader = 0;       ///< 0 if the node knows no leader.
+  Revision revision = 0;   ///< The revision of the node's store.
+  Revision compacted = 0;  ///< The oldest readable revision; 0 if all are readable.
+  /// The node is about to stop, so the port sends clients elsewhere and lets open calls finish.
   bool leaving = false;
-  bool retains_all = false;  ///< The cluster's policy prunes nothing.
-  Revision pruned = 0;       ///< Of the store at the newest agreed checkpoint; 0: there is none.
-  Slot members_at = 0;       ///< The slot of the applied table of members; 0: there is none.
-  Slot admitted = 0;         ///< Member::admitted of the node in that table.
-  /// Since when the node knows no leader with a majority, on the monotonic clock; 0: it knows one.
+  bool retains_all = false;  ///< The retention policy prunes nothing.
+  Revision pruned = 0;       ///< The revision at the newest agreed checkpoint; 0 if there is none.
+  Slot members_at = 0;       ///< The slot of the applied member table; 0 if there is none.
+  Slot admitted = 0;         ///< The slot that added this node (Member::admitted).
+  /// The monotonic time since which the node has known no leader with a majority, or else 0.
   Micros leaderless_since = 0;
-  /// Since when it gets no changes, for that reason or because its disk is full; 0: it gets them.
+  /// The time since which it has received no changes (no leader, or a full disk), or else 0.
   Micros stalled_since = 0;
-  /// A crash test may hold any call. So calls do not time out, and each new watch is announced to the node
-  /// (node/faults/interceptor.h).
+  /// A crash test may hold any call (node/faults/interceptor.h). So calls do not time out, and each
+  /// new watch is announced to the node.
   bool is_intercepted = false;
-  bool is_frozen = false;  ///< A crash test has stopped the port's thread.
+  bool is_frozen = false;  ///< A crash test has suspended the port's thread.
 
   friend bool operator==(const NodeFacts&, const NodeFacts&) = default;
 };
 
-/// The clients that a door knows, by their keys.
+/// The known clients, by public key.
 using Callers = std::map<keys::PublicKey, std::shared_ptr<const api::Caller>>;
 
-/// Sees the reply to a traced call. `is_awaited` is false if the client has gone or has withdrawn the call.
+/// Observes the reply to a traced call. `is_awaited` is false if the client has disconnected or has
+/// withdrawn the call.
 using ReplyObserver =
     std::function<void(const ReturnAddress& to, const api::ReplyBody& body, bool is_awaited)>;
 
 class Door : public net::Port, public engine::Clients {
  public:
-  /// Returns the next call; nothing if there is none, or if too many were refused on the way. Each
+  /// Returns the next call, or nullopt if there is none or too many were rejected in a row. Each
   /// returned call must get exactly one reply.
   virtual std::optional<InboundCall> Next() = 0;
   /// Overrides the method of both base classes.
   void Flush() override {}
-  /// From now on knows these clients, and closes the connections of all others, and of those whose
-  /// rights have changed. `plain_links`: clients without keys are accepted, too. No effect if the
-  /// cluster has no keys; if it has, the door answers nobody before the first call.
+  /// Replaces the known clients, and disconnects those that are gone or whose permissions have
+  /// changed. `plain_links` also accepts clients without keys. If the cluster has keys, the port
+  /// answers no client until this is first called; otherwise this has no effect.
   virtual void SetCallers(Callers callers, bool plain_links) = 0;
-  /// Appends a sentence for each port that could not be opened yet.
+  /// Appends a message for each listening socket that could not be opened yet.
   virtual void ListOutages(std::vector<std::string>* /*notes*/) const {}
-  /// From now on frames also name the cluster by the hash of its block 1.
+  /// Makes later frames also identify the cluster by the hash of its block 1.
   virtual void SetFormed(const Hash& block_1) = 0;
-  /// The node calls this when the facts have changed, before any reply that rests on the change.
+  /// Reports a change. The node calls this before it sends any reply that depends on the change.
   virtual void SetFacts(const NodeFacts& /*facts*/) {}
-  /// Requires: this is called before any address is marked as traced.
+  /// Must be called before any ReturnAddress is marked as traced.
   virtual void SetReplyObserver(const ReplyObserver& observer) { observer_ = observer; }
 
-  /// Closes the connections of all clients, except those in `spared` at the native port. Clients may reconnect.
+  /// Closes all client connections, except `spared` at the native port. Clients may reconnect.
   virtual void CutClients(std::span<const std::uint64_t> /*spared*/) {}
-  /// Fails the open watches as unavailable. Only a node that allows faults tracks them.
+  /// Fails the open watches with kUnavailable. Only a node that allows faults tracks them.
   virtual void BreakWatches() {}
 
-  /// Once the node is leaving: whether clients still wait for responses that the door has not sent.
+  /// Returns whether the node is stopping and clients still wait for unsent responses.
   [[nodiscard]] virtual bool IsDraining() const { return false; }
 
-  /// Calls that were invalid, or not meant for this node or its cluster.
+  /// Returns the number of calls that were invalid, or meant for another node or cluster.
   [[nodiscard]] virtual std::uint64_t dropped() const = 0;
-  /// Replies that were lost: the client is gone or does not read, or the reply is too large.
+  /// Returns the number of lost replies: too large, or for a client that is gone or does not read.
   [[nodiscard]] virtual std::uint64_t unsent() const = 0;
 
  protected:

@@ -1,5 +1,5 @@
 #pragma once
-// Several doors as one: the node serves the clients of all protocols alike, and none of them first.
+// ClientPorts combines several ports into one, so that the node serves all protocols fairly.
 
 #include <cstdint>
 #include <functional>
@@ -14,13 +14,13 @@ namespace cairn::door {
 
 class Doors : public Door {
  public:
-  /// Requires: one door at least.
+  /// Requires: `ports` is not empty.
   explicit Doors(std::vector<std::unique_ptr<Door>> doors);
   ~Doors() override;
   Doors(const Doors&) = delete;
   Doors& operator=(const Doors&) = delete;
 
-  /// Readable when one of the doors' descriptors is.
+  /// Returns a descriptor that is readable whenever the descriptor of any port is.
   [[nodiscard]] int descriptor() const override { return any_; }
   [[nodiscard]] bool MayReceive() override;
   void Look() override;
@@ -56,9 +56,9 @@ class Doors : public Door {
 
  private:
   std::vector<std::unique_ptr<Door>> doors_;
-  int any_;                     // an epoll descriptor
-  std::size_t next_ = 0;        // the door whose turn it is to have a call taken,
-  std::size_t first_paid_ = 0;  // and the one that ServeDeferred serves first
+  int any_;
+  std::size_t next_ = 0;        // The port that Next tries first.
+  std::size_t first_paid_ = 0;  // The port that ServeDeferred last started with.
 };
 
 }  // namespace cairn::door

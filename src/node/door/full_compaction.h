@@ -1,14 +1,14 @@
 #pragma once
-// Full disks take only a compaction that advances, so they refuse as kFull also one that would fail with
-// room. A read of the present revision after that refusal tells the two apart.
+// When the disks are full, a cluster accepts only a compaction that advances. So it returns kFull
+// even for an invalid revision. A read of the current revision then reveals the real cause.
 
 #include "api/call.h"
 #include "base/common/status.h"
 
 namespace cairn::door {
 
-/// Why a compaction to `first` has failed, which was refused as kFull. `now`: the reply to a linearizable
-/// read that began after the refusal. kFull: room would have helped.
+/// Returns why a compaction to `first` was rejected with kFull; kFull if free space would have
+/// helped. `current` is the reply to a linearizable read that began after the rejection.
 [[nodiscard]] inline Code CauseOfFullCompaction(Revision first, const api::RangePart& now) {
   if (first <= now.compacted) {
     return Code::kCompacted;

@@ -1,6 +1,6 @@
 #pragma once
-// The base of a door that serves a port over HTTP: a bridge to the node, a runner of ops, and a server, all
-// on one loop.
+// ServerPort is the base class of the ports that use HTTP. It combines a Bridge to the node, a
+// Runner for ops and an HTTP server, all on one event loop.
 
 #include <atomic>
 #include <cstdint>
@@ -43,13 +43,13 @@ class ServerDoor : public Bridge {
  protected:
   explicit ServerDoor(const Options& options) : Bridge(options) {}
 
-  /// Opens the port; the derived constructor calls it last. If the cluster has keys, connections wait until
-  /// the clients are known.
+  /// Opens the port. The derived constructor must call this last. If the cluster has keys,
+  /// connections wait until SetCallers is called.
   void Listen(net::http::ServerOptions options) {
     options.waits_for_start = has_keys();
     server_ = std::make_unique<net::http::Server>(&loop(), std::move(options));
   }
-  /// Ends all exchanges and the loop; the derived destructor calls it first.
+  /// Ends all exchanges and stops the loop. The derived destructor must call this first.
   void Close() {
     SetFrozen(false);
     server_->Stop();

@@ -12,16 +12,15 @@ namespace {
 
 using net::http::Loop;
 
-// Tasks get so much time in a row; then the sockets have their turn.
+// Tasks run for at most this long before the loop serves the sockets again.
 constexpr Micros kTaskSlice = 5'000;
-// The shortest time between two sweeps over all tasks.
 constexpr Micros kSweepGap = 5'000;
-// A call that has waited for room has at least so long for its reply.
+// A call that has waited for capacity gets at least this long for its reply.
 constexpr Micros kGraceAfterRoom = kSecond;
 constexpr Micros kLookAgain = 100'000;
 // The client of a write must learn its outcome if at all possible.
 constexpr Micros kRestsOfAWrite = 6;
-// A node refuses sooner what it can't serve, and a probe gives up sooner.
+// Longer than a node takes to reject a call that it can't serve, and than a probe waits.
 constexpr Micros kSlowCall = api::kLoopHangs + kSecond / 2;
 // The largest write, of 2 MiB, replicates in this time at 64 KiB a second.
 constexpr Micros kSlowestWrite = 32 * kSecond;
@@ -192,7 +191,7 @@ void Runner::Work() {
     }
     task->ready_place_ = Task::kNowhere;
     current_ = task;
-    Task::Then then = std::move(task->then_);  // it may destroy the task
+    Task::Then then = std::move(task->then_);  // The callback may destroy the task.
     try {
       if (const auto event = task->Step(now)) {
         then(*event);
@@ -242,7 +241,7 @@ void Runner::Sweep() {
       bridge_->SinceLastTurn() < api::kLoopHangs) {
     excused_until_ = now + kGraceAfterRoom;
   }
-  sweep_at_ = 0;  // nobody arms the timer during the sweep
+  sweep_at_ = 0;  // Keeps ArmTimer from setting the timer during the sweep.
   Micros next = ops::kNever;
   for (Entry& entry : tasks_) {
     if (entry.until <= now) {

@@ -1,16 +1,18 @@
 #pragma once
-// The asynchronous driver of ops (api/ops/op.h), for the doors on a bridge. A Task runs one op at a time for one
-// caller; the Runner keeps the time for all tasks of a bridge. Everything here belongs to the thread of the
-// bridge's loop. No function waits, and none runs a callback before it returns.
+// Runs ops (api/ops/op.h) asynchronously for the ports that use a Bridge. A Task runs one op at a
+// time for one caller, and the Runner schedules all tasks of a bridge. Use both only on the thread
+// of the bridge's loop. No function blocks, or runs a callback before it returns.
 //
-// A slow link between the nodes is no failure. While the node has a leader and is working on a call, the task
-// extends the op's timeout: up to the client's deadline, or without one for as long as the store changes.
+// A slow link between nodes is not a failure. While the node has a leader and works on a call, the
+// task extends the op's timeout: up to the client's deadline if there is one, and otherwise for as
+// long as the store keeps changing.
 //
-//   ops::Scan scan_{query};            // declare the op before its task
+//   ops::Scan scan_{query};  // Declare the op before its task.
 //   Task task_{runner, caller};
 //   task_.Run(&scan_, [this](Task::Event event) {
-//     if (event == Task::Event::kOutput) { Write(scan_.entries()); WhenRoom([this] { task_.Resume(); }); }
-//     else { Finish(scan_.status()); }
+//     if (event != Task::Event::kOutput) return Finish(scan_.status());
+//     Write(scan_.entries());
+//     WhenWritable([this] { task_.Resume(); });
 //   });
 
 #include <cstddef>
@@ -32,41 +34,44 @@ class Runner;
 class Task final : private Bridge::Receiver {
  public:
   enum class Event : std::uint8_t {
-    kOutput,    ///< The op has output. It rests until Resume.
+    kOutput,    ///< The op has output, and pauses until Resume.
     kEnd,       ///< The op has ended; see its status.
-    kProgress,  ///< See Hurry. The op goes on.
+    kProgress,  ///< See InterruptWatch. The op continues.
   };
-  /// It may destroy the task and the op, or run another op.
+  /// A callback may destroy the task and the op, or run another op.
   using Then = std::function<void(Event event)>;
 
-  /// The runner must outlive the task. `has_deadline`: the owner ends the task at its client's deadline.
-  /// Tasks with different values of `connection` take turns at the node.
+  /// `runner` must outlive the task. The node serves different values of `connection` round-robin.
+  /// `has_deadline` means that the owner ends the task at its client's deadline.
   Task(Runner* runner, CallerPtr caller, const void* connection = nullptr,
        bool has_deadline = false);
-  /// Withdraws the open call, so that the op sends nothing more. It does not touch the op.
+  /// Withdraws the open call. Does not access the op.
   ~Task() override;
   Task(const Task&) = delete;
   Task& operator=(const Task&) = delete;
 
-  /// Runs the op, which is not owned, in place of an earlier one. The task keeps `then` until the next Run
-  /// or Stop, so `then` must not own the task. Terms::deadline is on the clock of net::http::Loop::now.
+  /// Runs `op`, which is not owned, in place of any earlier op. The task keeps `callback` until the
+  /// next Run or Stop, so the callback must not own the task. Terms::deadline is on the clock of
+  /// net::http::Loop::now.
   void Run(ops::Op* op, Then then);
-  /// Goes on after an output, or after the op was restarted, hurried or cancelled. It may come at any time.
+  /// Continues after an output, or after the op was restarted, interrupted or cancelled. May be
+  /// called at any time.
   ///
-  /// The reply behind an output counts as memory of the bridge until Resume, Run or Stop. While other calls
-  /// wait for that memory, an op that rests for seconds is cancelled, and ends. Only a task that has never
-  /// had an output waits so; until then its consumer must not keep room that other consumers wait for.
+  /// The reply behind an output counts against the bridge's limit until Resume, Run or Stop. If
+  /// other calls wait for that capacity, an op that stays paused for seconds is cancelled. Only a
+  /// task that has never had output waits for it; until then, its consumer must not hold capacity
+  /// that other consumers wait for.
   void Resume();
-  /// The node answers the open call of a watch now, as if its time to wait were over. If the watch has no
-  /// change up to `revision`, the event kProgress may follow instead. False: no call is open.
+  /// Makes the node answer the open watch call now, as if its wait had expired. If the watch has no
+  /// change up to `revision`, kProgress may follow instead. Returns false if no call is open.
   bool Hurry(Revision revision);
   /// Withdraws the open call and forgets the op. No callback follows.
   void Stop();
 
   [[nodiscard]] const CallerPtr& caller() const { return caller_; }
-  /// With kProgress: the watch has no change up to this revision.
+  /// After kProgress, returns the revision up to which the watch has no change.
   [[nodiscard]] Revision progress() const { return progress_; }
-  /// The session for the writes of the caller.
+  /// Returns the session for the caller's writes.
   [[nodiscard]] ops::Session* session() const;
 
  private:
@@ -76,9 +81,9 @@ class Task final : private Bridge::Receiver {
   void Receive(api::ReplyBody&& reply, std::size_t bytes) override;
   void ReceiveProgress(Revision revision) override;
   [[nodiscard]] std::optional<Event> Step(Micros now);
-  /// Whether the op has waited for long, and the node can still be expected to answer.
+  /// Returns whether the op has waited long, but the node can still be expected to answer.
   [[nodiscard]] bool IsSlowButAlive(Micros now) const;
-  /// The time that the task gave to the runner has come. `excused`: calls have waited for room.
+  /// Handles the time set by Runner::WakeAt. Timeouts are suspended while calls wait for capacity.
   void Wake(Micros now, bool excused);
   void Abort();
   void Withdraw();
@@ -91,28 +96,29 @@ class Task final : private Bridge::Receiver {
   ops::Op* op_ = nullptr;
   Then then_;
   std::optional<Bridge::Ticket> ticket_;
-  std::size_t held_ = 0;       // bytes to release
-  std::optional<Event> told_;  // and not yet resumed
+  std::size_t held_ = 0;       // Not yet released to the bridge.
+  std::optional<Event> told_;  // Empty after Resume.
   Revision progress_ = 0;
-  bool reports_progress_ = false;  // kProgress is due for the open call.
+  bool reports_progress_ = false;
   Micros rests_since_ = 0;
-  Micros progress_at_ = 0;              // when the op began or last had output
-  Micros waits_since_ = 0;              // when it began or last sent a call
-  bool is_paced_ = false;               // it has had an output, so its consumer sets the pace
-  std::size_t place_;                   // among the runner's tasks
-  std::size_t ready_place_ = kNowhere;  // among those that are ready
+  Micros progress_at_ = 0;              // When the op began or last had output.
+  Micros waits_since_ = 0;              // When the op began or last sent a call.
+  bool is_paced_ = false;               // The op has had output, so its consumer sets the pace.
+  std::size_t place_;                   // In Runner::tasks_.
+  std::size_t ready_place_ = kNowhere;  // In Runner::ready_.
 };
 
 class Runner {
  public:
-  /// The bridge must outlive the runner. Stop its loop before the runner is destroyed. `rest`: how long an
-  /// op may keep memory for which others wait (Task::Resume); six times as long if it has written.
+  /// `bridge` must outlive the runner; stop its loop before destroying the runner. `max_pause` is
+  /// how long a paused op may hold capacity that others wait for (see Task::Resume). An op that has
+  /// applied a write gets six times as long.
   explicit Runner(Bridge* bridge, Micros rest = 5 * kSecond) : bridge_(bridge), rest_(rest) {}
   Runner(const Runner&) = delete;
   Runner& operator=(const Runner&) = delete;
 
   [[nodiscard]] Bridge& bridge() const { return *bridge_; }
-  /// The one session of the caller's author (R10). It lives as long as the runner.
+  /// Returns the single session of the caller's author (R10), which lives as long as the runner.
   [[nodiscard]] ops::Session* SessionOf(const CallerPtr& caller);
 
  private:
@@ -132,10 +138,10 @@ class Runner {
   const Micros rest_;
   std::map<Author, ops::Session> sessions_;
   std::vector<Entry> tasks_;
-  std::vector<Task*> ready_;  // null: stopped meanwhile
-  Task* current_ = nullptr;   // in its step; null once it is stopped
-  bool works_ = false;        // Work is running or due
-  Micros excused_until_ = 0;  // calls have waited for room, so their time does not run out
+  std::vector<Task*> ready_;  // An entry is null if its task was stopped meanwhile.
+  Task* current_ = nullptr;   // The task that is running; null once it is stopped.
+  bool works_ = false;        // RunReadyTasks is running or scheduled.
+  Micros excused_until_ = 0;  // Set while calls wait for capacity.
   Micros sweep_at_ = ops::kNever;
   net::http::Loop::Timer sweep_;
 };

@@ -15,7 +15,7 @@ namespace {
 using crashtest::CallKind;
 using crashtest::CallRecord;
 
-/// A name tells calls apart, so it has more of a key than messages do.
+/// Names must distinguish calls, so they include more of a key than messages do.
 std::string KeyInName(const std::string& key) { return text::Quote(key, 256); }
 std::string ValueText(const std::string& value) { return text::Quote(value, 24); }
 
@@ -114,7 +114,7 @@ CallRecord DescribeRange(const api::RangeCall& range, bool is_native, const std:
       range.view == api::View::kAt ? fmt::format(" at revision {}", range.revision) : consistency);
 }
 
-/// Shows a single entry, with its key unless the call's name has it, and otherwise the number of keys.
+/// Shows a single entry, with its key unless the call's name has it, or else the number of keys.
 std::string DescribeEntries(const CallRecord& call, const std::vector<api::Entry>& entries,
                             std::uint64_t count) {
   if (count == 1 && entries.size() == 1 && !entries[0].value.empty()) {
@@ -148,7 +148,8 @@ std::string OutcomeOf(const CallRecord& call, const api::ReplyBody& reply) {
   }
   const auto& answer = std::get<api::Answer>(reply);
   if (kind == crashtest::WRITE && answer.code == Code::kUnknownOutcome) {
-    return "dropped, because its client had given up";  // One node loses track of no other write.
+    // With a single node, a write has no other way to an unknown outcome.
+    return "dropped, because its client had given up";
   }
   if (answer.code != Code::kOk) {
     std::string name(CodeName(answer.code));

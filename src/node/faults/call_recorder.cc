@@ -73,7 +73,7 @@ Revision CallRecorder::LastChangeOf(const std::vector<api::KeySpan>& keys) {
   while (!keys.empty() && changes_slot_ < machine_->applied()) {
     const Result<BlockPtr> block = read_block_(++changes_slot_);
     if (!block.ok()) {
-      continue;  // It was pruned, so no read can see the state before it.
+      continue;  // The block was pruned, so no read can see the state before it.
     }
     const kv::Changes changes(*block.value(), machine_->EffectsOf(changes_slot_));
     const auto note = [this](std::string_view key, Revision revision) {
@@ -83,7 +83,7 @@ Revision CallRecorder::LastChangeOf(const std::vector<api::KeySpan>& keys) {
     for (const kv::Change& change : changes.all()) {
       note(change.key, change.revision);
     }
-    // Of a delete of thousands of keys, the ends of each piece are enough to make a list stale.
+    // For a large delete, the first and last key of each chunk suffice to make a list stale.
     for (const kv::PieceSpan& piece : changes.pieces()) {
       note(piece.first, piece.revision);
       note(piece.last, piece.revision);

@@ -1,7 +1,7 @@
 #pragma once
-// Injects faults between a node's client ports and its engine, and so behind the ports' own retries:
-// it cuts the clients' connections, and breaks their watches. A node uses this class in place of
-// door::Doors only if its cluster allows faults. No fault breaks a guarantee.
+// ClientFaults cuts client connections and breaks watches. It sits between a node's client ports
+// and its engine, and so behind the ports' own retries. A node uses it in place of
+// ports::ClientPorts only if its cluster allows faults. No fault violates a guarantee.
 
 #include <cstdint>
 #include <functional>
@@ -17,7 +17,7 @@ namespace cairn::node {
 
 class ClientFaults : public door::Doors {
  public:
-  /// Requires: the first door is the native one.
+  /// Requires: the first port is the native port.
   using Doors::Doors;
 
   /// Also spares the connection that has requested the cut.
@@ -40,7 +40,7 @@ class ClientFaults : public door::Doors {
   [[nodiscard]] static const api::RangeCall* WatchIn(const door::InboundCall& call);
   [[nodiscard]] static api::Answer InjectedRefusal(Code code = Code::kUnavailable);
   [[nodiscard]] virtual bool BreaksWatches() const;
-  /// The calls of watches that the engine has.
+  /// Returns the watch calls that are open in the engine.
   [[nodiscard]] const std::map<CallId, door::ReturnAddress>& watches() const { return watches_; }
 
  private:

@@ -1,7 +1,7 @@
 #pragma once
-// Runs the commands that inject faults into a node, for the console and for clients. Each command
-// logs what it has done, and returns that message. All but Reconnect return kDenied unless the
-// cluster file allows faults.
+// FaultCommands runs the commands that inject faults into a node, for the console and for clients.
+// Each command logs what it has done and returns that message. All but Reconnect return kDenied
+// unless the cluster file allows faults.
 
 #include <string>
 #include <vector>
@@ -27,10 +27,10 @@ class FaultCommands {
   Result<std::string> ChangeLink(bool cut, NodeId a, NodeId b);
   /// Kills this process. Returns only if faults are denied.
   Status FailProcess();
-  /// Begins or ends a delay, a pause or another fault of stops.h.
+  /// Begins or ends a delay, a pause or another fault of FaultInjector.
   Result<std::string> Stop(const api::FaultCall& call);
-  /// Closes the connections to all nodes and reopens them, except those to `leave_out`. Until the
-  /// next Reconnect, this node exchanges no messages with those nodes.
+  /// Closes the connections to all nodes and reopens them, except those to `excluded`. Until the
+  /// next Reconnect, this node exchanges no messages with the excluded nodes.
   std::string Reconnect(const std::vector<NodeId>& leave_out);
 
   /// Returns whether this node dials `node`.

@@ -12,7 +12,7 @@ namespace {
 
 using Plan = crashtest::Interception;
 
-/// Next holds or refuses at most this many calls before the loop gets a turn.
+/// Next holds or rejects at most this many calls before it returns to the event loop.
 constexpr std::size_t kCallsAtOnce = 512;
 /// A watch has no call in the engine for a moment after each event.
 constexpr Micros kWatchGap = 20'000;
@@ -20,7 +20,7 @@ constexpr Micros kRequestTimeout = 5 * kSecond;
 
 bool HasBit(std::uint32_t bits, std::size_t index) { return ((bits >> index) & 1U) != 0; }
 
-/// Returns false for the calls by which a client finds, inspects and breaks the node.
+/// Returns false for the calls that find or inspect the node, or inject faults.
 bool UsesTheStore(const api::CallBody& call) {
   return std::holds_alternative<api::Write>(call) || std::holds_alternative<api::Read>(call) ||
          std::holds_alternative<api::StaleRead>(call) ||
@@ -115,7 +115,7 @@ bool Interceptor::Admit(const door::InboundCall& call) {
     Intercept(call.address, fault->interception);
     return false;
   }
-  crashtest::CallRecord refused;  // See door::etcd::Port::RefuseWithoutLeader.
+  crashtest::CallRecord refused;  // See Port::RefuseWithoutLeader, in the etcd port.
   refused.set_name(fault->interception);
   refused.set_outcome("no leader, which it requires");
   refused.set_has_failed(true);
@@ -138,7 +138,7 @@ void Interceptor::Intercept(const door::ReturnAddress& from, const std::string& 
   ListInterrupted(&interrupted);
   interrupted_.clear();
   std::ranges::transform(interrupted, std::inserter(interrupted_, interrupted_.end()), IdOf);
-  released_.swap(held_);  // Next takes a new call, such as this one, only if `released_` is empty.
+  released_.swap(held_);  // `released_` is empty, or Next would not have taken this call.
   SettleHeldReply();
   crashtest::InterceptedCalls calls = recorder_.RecordsAfter(plan_.received());
   calls.set_watch_ports(WatchPorts());
@@ -154,7 +154,7 @@ void Interceptor::SettleHeldReply() {
     if (!plan_.times_out() || !HasTimedOut(to, record.time())) {
       return;
     }
-    // cairn's own client has its own timeout, and repeats a write until then.
+    // cairn's own client has its own timeout, and retries a write until then.
     body = to.port == crashtest::NATIVE_PORT ? body : InjectedRefusal(Code::kUnknownOutcome);
     record.set_has_timed_out(true);
     record.set_took(system::MonotonicNow() - record.time());
@@ -281,7 +281,8 @@ Interceptor::Decision Interceptor::ReadThePast(door::InboundCall* call, Revision
   auto& range = std::get<api::RangeCall>(call->body);
   range.revision = revision;
   if (!range.transaction.empty()) {
-    // If an answer has no results, the port reads the keys at the answer's revision (api/ops/transact.h).
+    // Given an answer without results, the port reads the keys at its revision
+    // (api/ops/transact.h).
     recorded->record.set_outcome("the keys as they were at revision " + std::to_string(revision));
     Reply(call->address, api::Answer{.message = {}, .value = {}, .revision = revision});
     return Decision::kAnswered;

@@ -1,7 +1,7 @@
 #pragma once
-// The client ports of the node of `cairn crashtest`. It records all calls, and holds, delays or refuses
-// them as the test requests (proto/crashtest/crashtest.proto). The test's own connection is exempt.
-// Held calls are examined again at each poll of the test, so this class needs no timer.
+// Interceptor wraps the client ports of the node of `cairn crashtest`. It records all calls, and
+// holds, delays or rejects them as the test requests (proto/crashtest/crashtest.proto). The test's
+// own connection is exempt. Each poll by the test reexamines the held calls, so no timer is needed.
 
 #include <cstdint>
 #include <deque>
@@ -18,7 +18,7 @@ namespace cairn::node {
 
 class Interceptor final : public ClientFaults {
  public:
-  /// Requires: the doors are in the order of crashtest::PortIndex, and `machine` outlives this object.
+  /// Requires: `ports` is in the order of crashtest::PortIndex, and `machine` outlives this object.
   Interceptor(std::vector<std::unique_ptr<Door>> doors, const kv::StateMachine* machine,
               kv::History::ReadBlock read_block);
 
@@ -55,17 +55,17 @@ class Interceptor final : public ClientFaults {
   [[nodiscard]] bool IsCutOff(const door::ReturnAddress& address) const;
   /// Returns true if the client has given up, or if a real node would have.
   [[nodiscard]] bool HasTimedOut(const door::ReturnAddress& address, Micros arrived) const;
-  /// Returns the bits of the ports at which a watch is open.
+  /// Returns a bit mask of the ports that have an open watch.
   [[nodiscard]] std::uint32_t WatchPorts() const;
 
-  /// Returns false if the call is meant for this class, and has been answered.
+  /// Records a client's call. Answers a call that is meant for this class, and then returns false.
   [[nodiscard]] bool Admit(const door::InboundCall& call);
   void Intercept(const door::ReturnAddress& from, const std::string& encoded);
   void SettleHeldReply();
   void Record(const door::InboundCall& call);
   [[nodiscard]] Decision Decide(PendingCall* pending);
   [[nodiscard]] bool MustHold(const RecordedCall& recorded) const;
-  /// Treats the call as a node without a majority does. `recorded` may be null.
+  /// Treats the call as a node without a majority would. `recorded` may be null.
   [[nodiscard]] Decision DecideCutOff(PendingCall* pending, RecordedCall* recorded);
   [[nodiscard]] Decision ReadThePast(door::InboundCall* call, Revision revision,
                                      RecordedCall* recorded);
@@ -80,12 +80,12 @@ class Interceptor final : public ClientFaults {
   std::uint64_t test_connection_ = 0;
   crashtest::Interception plan_;
   Revision cut_off_revision_ = 0;  // The store's revision when the ports were cut off.
-  std::map<std::size_t, Micros>
-      watch_activity_;  // By port: when a watch last called or had events.
+  // By port, the time of the last watch call or event.
+  std::map<std::size_t, Micros> watch_activity_;
   std::unordered_set<std::uint64_t> requests_;
   std::uint64_t target_request_ = 0;
   std::map<CallId, RecordedCall> recorded_;
-  std::set<CallId> interrupted_;  // At the last poll.
+  std::set<CallId> interrupted_;  // As of the last poll.
   std::deque<PendingCall> held_;  // Each port bounds its open calls.
   std::deque<PendingCall> released_;
   std::optional<HeldReply> held_reply_;

@@ -75,7 +75,7 @@ bool LateMessages::HoldDecided(replica::Message* message) {
   return std::visit(
       [this](auto& verb) {
         using Verb = std::decay_t<decltype(verb)>;
-        // A Promise is left as it is: its receiver learns from it what may have been decided.
+        // A Promise stays unchanged, because its receiver must learn what may have been decided.
         if constexpr (std::is_same_v<Verb, paxos::Heartbeat> ||
                       std::is_same_v<Verb, paxos::Accept> ||
                       std::is_same_v<Verb, paxos::AcceptSync> ||

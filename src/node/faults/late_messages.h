@@ -1,15 +1,14 @@
 #pragma once
-// Delays or holds back what this node sends, so that a person can see the consequences (stops.h).
-// To the other nodes such a message is merely late: it leaves unchanged, with the stamp of the
-// moment when it was created, so R6 still holds. This class has no clock: the caller passes the
-// time in.
+// MessageDelayer delays or holds back this node's messages to its peers, so that a user can watch
+// the consequences (fault_injector.h). To the peers such a message is merely late: it keeps the
+// stamp from its creation, so R6 still holds. The caller supplies the time.
 //
-//   a delay   every message to a peer waits for this time
-//   a hold    messages of one kind wait for the release: each Accepted; each Promise; or what the
-//             node knows as decided. The last is not a message but a number in several kinds of
-//             message: these leave, but the number stays as it was. Decided blocks above it wait.
+// - A delay makes every message to one peer wait for a fixed time.
+// - A hold makes each Accepted, each Promise, or each decision wait until Release. A decision is a
+//   slot number in several kinds of message. These are sent with the number frozen, but decided
+//   blocks above it wait.
 //
-// All queues are bounded. A full queue drops its oldest message, as a network may.
+// All queues are bounded. A full queue drops its oldest message, as a network might.
 
 #include <cstddef>
 #include <cstdint>
@@ -25,7 +24,7 @@ namespace cairn::node {
 
 enum class HeldKind : std::uint8_t { kAccepted, kPromise, kDecided };
 
-/// A message, with its stamp from when it was created.
+/// A message with the stamp that it had when it was created.
 struct Said {
   replica::Outbound message;
   replica::Stamp stamp;
@@ -34,32 +33,29 @@ struct Said {
 
 class LateMessages {
  public:
-  /// Limits for the queue of one peer, and for the queue of all held messages.
+  /// Limits for the queue of each peer, and for the queue of all held messages.
   static constexpr std::size_t kMostMessages = 16'384;
   static constexpr std::size_t kMostBytes = std::size_t{32} << 20;
-  /// Decisions that are held back at a time. Nodes that do not know them must keep the blocks in
-  /// memory.
+  /// Limits the held decisions, because the peers must keep undecided blocks in memory.
   static constexpr Slot kMostDecisions = 64;
 
-  /// Every message to the peer leaves this long after it was created, including those that wait
-  /// already.
+  /// Delays each message to `peer`, including those already queued. A `delay` of 0 ends the delay.
   void Delay(NodeId peer, Micros by);
   void Hold(HeldKind kind) { holds_.insert(kind); }
-  /// Ends all holds: the held messages are due.
+  /// Ends all holds, which makes the held messages due.
   void Release();
 
-  /// True if no message waits, and none would have to.
+  /// Returns true if no message is queued, and no delay or hold is active.
   [[nodiscard]] bool Idle() const;
   void Add(Said said, Micros now);
   /// Removes and returns the messages that are due, for each peer in the order of their creation.
   std::vector<Said> Take(Micros now);
 
-  /// By peer; never 0.
+  /// Returns the nonzero delays, by peer.
   [[nodiscard]] const std::map<NodeId, Micros>& delays() const { return delays_; }
   [[nodiscard]] const std::set<HeldKind>& holds() const { return holds_; }
-  /// Number of held messages.
   [[nodiscard]] std::size_t held() const { return held_.all.size(); }
-  /// Messages that were dropped because a queue was full.
+  /// Returns the number of messages that were dropped because a queue was full.
   [[nodiscard]] std::uint64_t dropped() const { return dropped_; }
 
  private:
@@ -68,20 +64,19 @@ class LateMessages {
     Said said;
   };
   struct Line {
-    std::deque<Waiting> all;  // the oldest first
+    std::deque<Waiting> all;  // Oldest first.
     std::size_t bytes = 0;
   };
 
   void Append(Line* line, Waiting waiting);
   static Said TakeFirst(Line* line);
-  /// Replaces the decided slot in the message by the one from the beginning of the hold. True if
-  /// the message must wait for the release.
+  /// Lowers the message's decided slot to the held one. Returns true if the message must be held.
   bool HoldDecided(replica::Message* message);
   [[nodiscard]] bool MustWait(replica::Message* message);
 
   std::map<NodeId, Micros> delays_;
   std::set<HeldKind> holds_;
-  std::optional<Slot> decided_;  // the slot that messages name as decided during the hold
+  std::optional<Slot> decided_;  // The decided slot that messages report during the hold.
   std::map<NodeId, Line> lines_;
   Line held_;
   std::vector<Said> released_;

@@ -16,7 +16,7 @@
 namespace cairn::node {
 namespace {
 
-// Before a staged crash: what the node has sent leaves through ZeroMQ's thread, which reports nothing.
+// The wait before an injected crash. ZeroMQ's thread does not report when it has sent our messages.
 constexpr std::chrono::milliseconds kTimeToLeave(50);
 constexpr Micros kMillisecond = 1'000;
 
@@ -83,7 +83,7 @@ Result<std::string> Stops::Do(const api::FaultCall& call) {
 
 Result<std::string> Stops::Delay(NodeId peer, std::uint32_t ms) {
   std::vector<NodeId> peers = peers_->peers();
-  // Nothing else would end the delay of a node that was removed.
+  // No other code ends the delay to a node that was removed.
   for (NodeId node = 1; node <= kMaxNodes; ++node) {
     if (late_.delays().contains(node) && std::ranges::count(peers, node) == 0) {
       late_.Delay(node, 0);

@@ -1,8 +1,8 @@
 #pragma once
-// Stops: a person makes a running node wait, die at a chosen moment, or work without its disk, to
-// see how the other nodes react. The driver sends and commits through this class. No stop breaks a
-// rule: messages are late or lost, as on any network; a disk is slow, full or gone, as any disk may
-// be; and a process dies. Each stop has a command that ends it, and all end with the process.
+// FaultInjector lets a user make a running node wait, crash at a chosen moment, or lose its disk,
+// to see how the other nodes react. The driver sends and commits through this class. No fault
+// violates a consensus rule: messages are late or lost, a disk is slow, full or gone, or a process
+// dies. Commands end the lasting faults, and so does the end of the process.
 
 #include <functional>
 #include <span>
@@ -20,28 +20,27 @@ namespace cairn::node {
 
 class Stops {
  public:
-  /// Milliseconds. A node with a slow disk must still have time to hear that it is fast again.
+  /// A node with a slow disk must still be able to process the command that ends the fault.
   static constexpr std::uint32_t kLongestDelay = 60'000;
   static constexpr std::uint32_t kSlowestDisk = 2'000;
 
-  /// `on_send` is called with the messages at the moment when they leave. Owns none of the
-  /// pointers; what they point to must outlive this object.
+  /// `on_send` is called with the messages when they are actually sent. The pointers are not owned
+  /// and must outlive this object.
   Stops(net::PeerNetwork* peers, door::Door* door,
         std::function<void(std::span<const replica::Outbound>)> on_send);
 
-  /// Begins or ends a stop. Returns a sentence that says what was done; Usage if the call is not a
-  /// valid stop.
+  /// Begins or ends a fault, and returns a message that describes what was done. Returns kUsage if
+  /// the call is invalid or is not for this class.
   Result<std::string> Do(const api::FaultCall& call);
   /// Adds a note for each active fault.
   void AddNotes(api::StatusReport* report) const;
 
-  /// As PeerNetwork::Send, but late where a stop says so.
+  /// Like PeerNetwork::Send, but applies the active delays and holds.
   void Send(std::span<const replica::Outbound> messages, const replica::Stamp& stamp,
             const std::function<replica::Seen(NodeId)>& seen_of);
-  /// Sends the messages that have waited long enough.
   void SendWhatIsDue();
 
-  /// Must be called right before and right after each commit of the ledger. They may not return.
+  /// Call these right before and right after each ledger commit. They may kill the process.
   void BeforeCommit(std::span<const BlockPtr> blocks);
   void AfterCommit() const;
 
@@ -50,19 +49,19 @@ class Stops {
   /// Kills this process. `when` is as in api::TracePart::crash.
   void Kill(const char* when) const;
 
-  /// True if the node may die at its next commit.
+  /// Returns whether a crash at a commit has been requested.
   [[nodiscard]] bool crashes() const { return crash_ != Crash::kNever; }
-  /// Returns the wait that a slow disk adds to a commit, as a function that any thread may run.
+  /// Returns a function that sleeps for the delay of a slow disk. Any thread may run it.
   [[nodiscard]] std::function<void()> DiskDelay() const;
 
-  /// True if messages wait here, or would.
+  /// Returns whether messages are queued here, or a delay or hold is active.
   [[nodiscard]] bool late() const { return !late_.Idle(); }
-  /// True if the node only listens to its console, to calls about the node itself, and to faults.
+  /// Returns whether the node serves only its console, calls about itself, and fault commands.
   [[nodiscard]] bool paused() const { return paused_; }
   [[nodiscard]] bool slow_disk() const { return slow_disk_ms_ > 0; }
-  /// True if the node must treat its disk as full.
+  /// Returns whether the node must treat its disk as full.
   [[nodiscard]] bool full_disk() const { return full_disk_; }
-  /// True if the node must give up all its data and start anew.
+  /// Returns whether the node must move all its data aside and restart empty.
   [[nodiscard]] bool wipe() const { return wipe_; }
 
  private:

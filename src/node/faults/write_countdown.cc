@@ -17,7 +17,7 @@ void WriteCountdown::Count(std::span<const BlockPtr> blocks) {
       }
       const std::string write = DescribeWrite(request, "").name();
       if (!write.empty() && seen_.emplace(request.client, request.sequence).second) {
-        // The log is unsuitable: it may drop a line, or still queue it at the crash.
+        // Bypasses the log, which may drop a line or still have it queued at the crash.
         const std::string line = fmt::format("client write {}: {}\n", seen_.size(), write);
         [[maybe_unused]] const ssize_t written = ::write(STDOUT_FILENO, line.data(), line.size());
       }

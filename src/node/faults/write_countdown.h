@@ -1,6 +1,7 @@
 #pragma once
-// Counts client writes up to the one at which an injected crash happens, and prints each with its number. The
-// cluster's own records, lease expiries, read-only transactions and retransmissions do not count.
+// WriteCountdown counts client writes up to the one at which an injected crash happens, and prints
+// each with its number. The cluster's own records, lease expiries, read-only transactions and
+// retransmissions do not count.
 
 #include <cstdint>
 #include <set>

@@ -20,7 +20,7 @@ namespace cairn::start {
 namespace {
 
 constexpr auto kJoinPause = std::chrono::milliseconds(100);
-/// A client keeps to the first cluster that it meets, which may be the wrong one.
+/// A client sticks to the first cluster that it finds, which may be the wrong one.
 constexpr Micros kJoinClientLasts = 10 * kSecond;
 constexpr Micros kNewReasonAfter = kSecond;
 constexpr Micros kSameReasonAfter = 30 * kSecond;
@@ -30,7 +30,7 @@ std::string HowToForm(const config::Cluster& cluster) {
          cluster.path;
 }
 
-/// Why this node is of no help.
+/// Explains why the cluster can't be joined through `node`.
 std::string ObstacleAt(const client::NodeReport& node) {
   const std::string who = "node " + std::to_string(node.node);
   if (!node.report) {
@@ -71,9 +71,9 @@ Status NobodyHasTheKey(const std::vector<client::NodeReport>& reports,
       HowToForm(cluster)));
 }
 
-/// One at a time, because a node that has pruned keeps these blocks outside its chain.
+/// Fetches a single block, because a pruned node keeps blocks 0 and 1 outside its chain.
 Result<BlockPtr> AskForBlock(client::Client* client, NodeId node, Slot slot) {
-  // Not client::Expect: with it, g++ 14 warns here of an uninitialized value.
+  // Avoids client::Expect, with which g++ 14 warns here of an uninitialized value.
   const Result<api::ReplyBody> reply = client->Ask(node, api::ChainCall{slot, slot}, true);
   std::string why;
   if (!reply.ok()) {
@@ -97,7 +97,7 @@ Result<Founding> FoundingAt(client::Client* client, const client::NodeReport& no
     return Status::Integrity(fmt::format(
         "the blocks 0 and 1 of node {} are not those of its cluster: verify that node", node.node));
   }
-  // Each later start makes the block again from its hash and the file's name.
+  // Every later start must be able to rebuild the block from its hash and the cluster's name.
   chain::GenesisParameters expected = config::ParametersOf(client->cluster());
   expected.nodes = parameters->nodes;
   if (parameters.value() != expected) {

@@ -1,11 +1,11 @@
 #pragma once
-// How a node without a chain finds the cluster whose key its file has (M6). Such a node never forms a
-// cluster. It asks the other nodes of its file, as their client, until one of them has that key and counts
-// it as a member. It takes the genesis block and the hash of block 1 from there. The running node then
-// learns the chain like any that is behind, and only from peers with that block 1.
+// Finds the cluster for a node that has no chain but has a cluster key in its file (M6). Such a
+// node never forms a cluster. It polls the other nodes of its file, as a client, until one has that
+// key and lists it as a member, and takes the genesis block and the hash of block 1 from there. The
+// running node then catches up like any other, but only from peers with that block 1.
 //
-// The key names a later block, so blocks 0 and 1 can't prove it. The node takes its peer's word at first,
-// and stops if the chain that it learns has another key (node/joined_key.h).
+// The key names a later block, so blocks 0 and 1 can't prove it. The node trusts its peer at first,
+// and stops if the chain turns out to have another key (node/joined_key.h).
 
 #include <functional>
 #include <string>
@@ -16,20 +16,22 @@
 
 namespace cairn::start {
 
-/// Who a cluster is.
+/// The identity of a cluster, as one of its nodes reports it.
 struct Founding {
   BlockPtr genesis = nullptr;
   Hash formed = {};      ///< The hash of block 1.
-  NodeId from = 0;       ///< The node that has told it.
-  Slot decided = 0;      ///< At that node.
-  std::string key = {};  ///< The cluster key, by that node's word.
+  NodeId from = 0;       ///< The node that reported it.
+  Slot decided = 0;      ///< That node's decided slot.
+  std::string key = {};  ///< The cluster key, not yet verified.
 };
 
-/// Asks the nodes once. An error says what the node waits for. Requires: the client's file has a cluster key.
+/// Asks the nodes once. An error explains what this node is waiting for. Requires: the client's
+/// cluster file has a cluster key.
 [[nodiscard]] Result<Founding> AskForFounding(client::Client* client, NodeId self);
 
-/// Asks until it succeeds. Meanwhile `say` gets the reason now and then, and so do clients at the node's port.
-/// `between_tries` may be null. Usage if the file has no other node; else the errors of ClientDoor::Open.
+/// Retries FetchClusterInfo until it succeeds. Meanwhile it periodically passes the reason to
+/// `warn`, and tells clients at the node's port that the node is waiting. `on_retry` may be null.
+/// Returns kUsage if the file lists no other node, or an error of NativePort::Open.
 [[nodiscard]] Result<Founding> AwaitFounding(const config::Cluster& cluster, NodeId self,
                                              const std::function<void(const std::string&)>& say,
                                              const std::function<void()>& between_tries);

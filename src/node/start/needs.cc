@@ -49,7 +49,7 @@ Status CheckLimit(__rlimit_resource limit, const char* name, const char* option,
                   name, option, Amount(now, unit), who, Amount(need, unit)));
 }
 
-/// Threads that all wait until the destructor ends them.
+/// Starts threads that wait until the destructor ends them.
 class Crowd {
  public:
   ~Crowd() {
@@ -62,7 +62,7 @@ class Crowd {
       (void)::pthread_join(thread, nullptr);
     }
   }
-  /// Starts one more thread. Returns the system's error, or 0.
+  /// Starts one more thread. Returns the error number, or 0.
   int Add() {
     pthread_t thread{};
     const int error = ::pthread_create(&thread, nullptr, &Crowd::Run, this);
@@ -104,7 +104,6 @@ Status CheckThreads(const Needs& needs) {
   return Status::Ok();
 }
 
-/// The directory, or its nearest ancestor that exists.
 std::string Nearest(std::string path) {
   for (;;) {
     const Result<bool> exists = storage::Exists(path);
@@ -116,7 +115,6 @@ std::string Nearest(std::string path) {
   }
 }
 
-/// The bytes of the files in a directory whose names end with `ending`.
 Result<std::uint64_t> BytesIn(const std::string& directory, std::string_view ending) {
   const Result<std::vector<std::string>> names = storage::ListFiles(directory, ending);
   CAIRN_RETURN_IF_ERROR(names.status());

@@ -1,8 +1,7 @@
 #pragma once
-// What this program needs from the system. It checks this before it opens anything, because a
-// library that hits a limit in the middle of its work aborts, and the user learns nothing from
-// that. The needs are those of an idle process, with room for its work. A limit that is hit later
-// is reported with a sentence, too.
+// Checks resource limits and free disk space before anything is opened, because a library that hits
+// a limit in the middle of its work aborts without a useful message. The needs are those of an idle
+// process, with headroom for its work. A limit that is hit later is also reported.
 
 #include <cstdint>
 #include <string>
@@ -13,33 +12,33 @@
 namespace cairn::start {
 
 struct Needs {
-  std::string who;                  ///< "a node"
-  std::uint64_t files = 0;          ///< Open at the same time.
-  std::uint64_t threads = 0;        ///< In addition to the first one.
+  std::string who;                  ///< For messages, such as "a node".
+  std::uint64_t files = 0;          ///< Open files.
+  std::uint64_t threads = 0;        ///< In addition to the main thread.
   std::uint64_t address_bytes = 0;  ///< Address space.
-  std::uint64_t file_bytes = 0;     ///< The largest file.
+  std::uint64_t file_bytes = 0;     ///< The size of the largest file.
 };
 [[nodiscard]] Needs NeedsOfServer();
-/// For every other verb.
+/// Returns the needs of every command other than `cairn server`.
 [[nodiscard]] Needs NeedsOfTool();
 
-/// Other if a limit of this process is too low; the message names the limit, its value, the need,
-/// and what to do. Threads are tried out: no number says how many the user already has.
+/// Returns kOther if a limit of this process is too low; the message names the limit, its value,
+/// the need and the remedy. Starts trial threads, because no counter shows how many the user has.
 [[nodiscard]] Status CheckLimits(const Needs& needs);
 
-/// Gives each of a node's databases its own threads for flushes and compactions, if the limits of the
-/// process are ample, and logs their errors. Call it before a database is opened.
+/// Gives each of a node's databases its own threads for flushes and compactions, if the process
+/// limits are ample, and logs their errors. Call this before opening a database.
 void PrepareBackgroundWork();
 
-/// Returns kOther if the disk of the data directory has too little free space for a start and `bytes` more.
-/// The message names the `purpose`, the free space and the need.
+/// Returns kOther if the disk of `directory` lacks the free space for a start plus `bytes`. The
+/// message names the `purpose`, the free space and the need.
 [[nodiscard]] Status CheckFreeSpace(const std::string& directory, std::uint64_t bytes,
                                     std::string_view purpose);
 
-/// Other if the disk has no room for a start in the data directory (which need not exist yet); the
-/// message names what is free and what is needed. A start turns the ledger's logs into tables, and
-/// every database begins new files; it may also have to migrate block files. A node that has room for this, but less than its reserve,
-/// starts and serves reads (limits.h).
+/// Returns kOther if the disk of `directory`, which need not exist yet, is too full for a start. A
+/// start turns the ledger's logs into tables, creates new files for every database, and may migrate
+/// block files. A node that passes this check but has less than kDiskReserveBytes free starts and
+/// serves reads.
 [[nodiscard]] Status CheckRoom(const std::string& directory);
 
 }  // namespace cairn::start

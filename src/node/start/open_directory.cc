@@ -33,8 +33,8 @@ Status NoteMembership(node::DurableState* memory) {
 
 std::string ShortHash(const Hash& hash) { return hash.Hex().substr(0, 12); }
 
-/// The genesis block with this hash. If no cluster of the file's name has it, the result is the file's own,
-/// which the directory then refuses.
+/// Returns the genesis block with this hash. If no cluster of the file's name can have that hash,
+/// returns the file's own genesis block, which the directory then rejects.
 BlockPtr GenesisWithHash(const std::optional<Hash>& hash, const config::Cluster& cluster) {
   BlockPtr of_file = chain::MakeGenesis(config::ParametersOf(cluster));
   if (!hash || *hash == of_file->hash) {
@@ -69,7 +69,7 @@ Status Join(node::DurableState* memory, const Founding& founding, const StartUpT
   if (founding.genesis->hash != memory->directory.identity().cluster) {
     return MadeForOtherNodes(*memory, "To join the cluster whose key the file has");
   }
-  // The key comes first: a start that finds block 1 in the identity does not join again.
+  // The key is saved first, because a start that finds block 1 in the identity does not join again.
   CAIRN_RETURN_IF_ERROR(node::NoteJoinedKey(memory->directory, founding.key));
   CAIRN_RETURN_IF_ERROR(memory->directory.NoteFormed(founding.formed));
   memory->joins = true;
@@ -80,8 +80,8 @@ Status Join(node::DurableState* memory, const Founding& founding, const StartUpT
   return Status::Ok();
 }
 
-/// A directory that belongs to no cluster yet joins the one whose key the file has. Without a key it may form
-/// one, but only of the nodes for which it was made.
+/// If the directory belongs to no cluster yet, joins the cluster whose key is in the file. Without
+/// a key the node may form a cluster, but only with the nodes for which the directory was created.
 Status JoinUnlessFormed(node::DurableState* memory, const config::Cluster& cluster,
                         const StartUpTalk& talk) {
   const storage::Identity& identity = memory->directory.identity();
@@ -92,7 +92,7 @@ Status JoinUnlessFormed(node::DurableState* memory, const config::Cluster& clust
     const Result<Founding> founding = AwaitFoundingAloud(cluster, identity.node, talk);
     return founding.ok() ? Join(memory, founding.value(), talk) : founding.status();
   }
-  // A crash in the middle of Join may have left a key, which the file no longer asks for.
+  // A crash during Join may have left a key that the file no longer has.
   return memory->genesis == config::ParametersOf(cluster)
              ? node::ForgetJoinedKey(memory->directory)
              : MadeForOtherNodes(*memory, cluster.path +

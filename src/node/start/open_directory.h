@@ -1,5 +1,5 @@
 #pragma once
-// The first step of a start: opens the data directory, and settles which cluster it belongs to.
+// The first step of a start: opens the data directory, and determines which cluster it belongs to.
 
 #include <string>
 
@@ -9,16 +9,16 @@
 
 namespace cairn::start {
 
-// Both functions require `talk.inform`.
+// Both functions require that `callbacks.info` is not null.
 
-/// Opens the directory. An empty one gets the genesis block of the cluster whose key the file has, or else
-/// that of the file's nodes.
+/// Opens the directory. If it is empty and the cluster file has a cluster key, waits to join that
+/// cluster. Without a key, an empty directory gets the genesis block for the file's nodes.
 [[nodiscard]] Result<node::DurableState> OpenDirectory(const std::string& path,
                                                        const config::Cluster& cluster, NodeId self,
                                                        const StartUpTalk& talk);
 
-/// Records that the node is a member of a formed cluster, or else joins the cluster whose key the file has.
-/// Requires: the ledger is open, and a directory that had no state has none yet.
+/// Records that the node is a member of a formed cluster, or else joins the cluster whose key is in
+/// the file. Requires: the ledger is open, and no new state has been created in the directory yet.
 [[nodiscard]] Status SettleMembership(node::DurableState* durable, const config::Cluster& cluster,
                                       const StartUpTalk& talk);
 

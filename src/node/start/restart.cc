@@ -15,7 +15,7 @@
 namespace cairn::start {
 namespace {
 
-constexpr const char* kVariable = "CAIRN_RESTARTS";  // "count since", for the next process
+constexpr const char* kVariable = "CAIRN_RESTARTS";  // Holds "COUNT SINCE".
 constexpr Micros kWithin = 60'000'000;
 constexpr int kMost = 5;
 
@@ -31,7 +31,7 @@ std::vector<std::string> Arguments() {
   return arguments;
 }
 
-/// Counts this restart. False if there were too many lately.
+/// Counts this restart. Returns false if there were too many recently.
 bool MayRestart() {
   int count = 0;
   Micros since = system::WallNow();

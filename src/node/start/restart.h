@@ -1,17 +1,17 @@
 #pragma once
-// A node restarts itself when its next start can handle a problem that this process can't: a
-// damaged file was found, or the node has forgotten. It exits as in a crash, because that path is
-// tested most. A fresh process with the same arguments replaces this one.
+// A node restarts itself when its next start can handle a problem that this process can't, such as
+// a damaged file or a discarded ledger. A new process image with the same arguments replaces this
+// one without any cleanup, as in a crash, because crash recovery is the best-tested path.
 
 #include <string>
 
 namespace cairn::start {
 
-/// Writes the sentence to standard error and begins this program again; no destructor runs. After
-/// several restarts within a minute, or if it can't restart, it ends with exit code 6 instead, so
-/// that a node does not crash in a loop.
+/// Logs `message` and executes the binary again; no destructor runs. Exits with code 6 instead if
+/// that fails, or after five restarts within a minute, which prevents a crash loop.
 [[noreturn]] void RestartNow(const std::string& sentence);
-/// Like RestartNow, for a new base or a corrected cluster file. That is progress, so it does not count as a crash.
+/// Like RestartNow, but does not count toward the limit. Use it for a new base or a corrected
+/// cluster file.
 [[noreturn]] void RestartAfterProgress(const std::string& sentence);
 
 }  // namespace cairn::start

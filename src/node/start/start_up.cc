@@ -33,15 +33,15 @@ using storage::DamagedPart;
 constexpr Micros kLoadProgressEvery = 2 * kSecond;
 /// The store has no running total of its keys, and a report must not delay the start.
 constexpr Micros kKeyCountTime = 10'000;
-/// Release 0.3 needs only the present values, so going back to it is safer than the usual advice for data
-/// that no node has.
+/// Release 0.3 needs only the current values, so going back to it is safer than the usual advice
+/// for data that no node has.
 constexpr char kMigrationAdvice[] =
     ". But first try release 0.3: only the migration needs all of these data, and it has kept the "
     "state. With that release, run `cairn prune` for a damaged checkpoint, or move to a new "
     "cluster with `cairn export` and `cairn import` for lost blocks";
 
-/// True if the state's last block is the chain's block at that slot. A block that can't be read
-/// proves nothing about the state.
+/// Returns whether the state's last applied block is the chain's block at that slot. Returns an
+/// error if that block can't be read, which proves nothing about the state.
 Result<bool> BelongsTo(const kv::StateMachine& machine, const storage::Ledger& ledger) {
   if (machine.applied() == 0) {
     return true;
@@ -59,14 +59,14 @@ Result<bool> BelongsTo(const kv::StateMachine& machine, const storage::Ledger& l
   return block.value()->hash == machine.applied_hash();
 }
 
-/// The result of a step that prepares the replay: an error, the data that only the peers can supply, or
-/// kComplete.
+/// The result of a step that prepares the replay: an error, the data that only the peers can
+/// supply, or kComplete.
 using StepResult = Result<std::optional<Missing>>;
 const std::optional<Missing> kComplete;
 
 bool IsComplete(const StepResult& step) { return step.ok() && !step.value(); }
 
-/// Converts the status of a read of the base's file. The peers can repair damage, but no other error.
+/// Converts the status of a read of the base's file. The peers can repair only damage.
 StepResult MissingIfDamaged(const Status& read) {
   if (read.code() == Code::kIntegrity) {
     return {Missing{.blocks_from = std::nullopt, .base_damage = read}};
@@ -74,22 +74,22 @@ StepResult MissingIfDamaged(const Status& read) {
   return read.ok() ? StepResult(kComplete) : read;
 }
 
-/// One start of a node whose directory is locked. Run has the steps of docs/internals/recovery.md, and the
-/// other functions follow in that order.
+/// One start of a node whose directory is locked. Run has the steps of docs/internals/recovery.md,
+/// and the other functions follow in that order.
 class Start {
  public:
   Start(node::DurableState* durable, const config::Cluster& cluster, const StartUpTalk& talk)
       : durable_(*durable), cluster_(cluster), talk_(talk), path_(durable->directory.path()) {}
 
   Status Run() {
-    // Open. The saved state opens even if the base is missing, because it lists the peers to ask.
+    // Open. The saved state is opened even without a base, because it lists the peers to ask.
     CAIRN_RETURN_IF_ERROR(OpenLedger());
     StepResult step = OpenBase();
     CAIRN_RETURN_IF_ERROR(step.status());
     CAIRN_RETURN_IF_ERROR(OpenSavedState());
     step = IsComplete(step) ? PrepareState() : step;
 
-    // Transfer what is missing. A transfer may install a later base, so the base is opened again.
+    // Transfer what is missing. A transfer may install a later base, so the base is reopened.
     std::optional<Slot> repaired_base;
     while (!IsComplete(step)) {
       CAIRN_RETURN_IF_ERROR(step.status());
@@ -105,7 +105,7 @@ class Start {
       step = IsComplete(step) ? PrepareState() : step;
     }
 
-    // Replay. The caller then starts the node's loop, which serves.
+    // Replay. The caller then starts the node's event loop.
     return ReplayChain();
   }
 
@@ -169,15 +169,15 @@ class Start {
     return opened.code() == Code::kIntegrity ? QuarantineState(opened.message()) : opened;
   }
 
-  /// Opens the state machine on the saved state if that belongs to the chain, or else on a new state.
+  /// Opens the state machine on the saved state if it matches the chain, or else on a new state.
   StepResult PrepareState() {
     if (const Status format = CheckStateFormat(); !format.ok()) {
       CAIRN_RETURN_IF_ERROR(QuarantineState(format.message() + "."));
     } else if (StepResult migrated = MigrateState(); !IsComplete(migrated)) {
       return migrated;
     }
-    ledger()
-        .MoveHead();  // This comes after MigrateState, so that kMigrationAdvice can be followed.
+    // This must follow MigrateState, so that the user can still act on kMigrationAdvice.
+    ledger().MoveHead();
     if (StateSlot() < ledger().base()) {
       return RebuildState();
     }
@@ -193,8 +193,9 @@ class Start {
     return RebuildState();
   }
 
-  /// Deletes a state that lacks large values, so that the start rebuilds it. The old state stays until the
-  /// base and the chain are complete: it knows the members, and may be the only copy of some keys.
+  /// Deletes a state that lacks its large values, so that the start rebuilds it. The old state
+  /// stays until the base and the chain are complete: it lists the members, and may have the only
+  /// copy of some keys.
   StepResult MigrateState() {
     if (durable_.state == nullptr) {
       return kComplete;
@@ -222,7 +223,7 @@ class Start {
     return kComplete;
   }
 
-  /// Opens the state machine on the state of the base, or on the empty state if the ledger has no base.
+  /// Opens the state machine on the base's state, or on the empty state if there is no base.
   StepResult RebuildState() {
     const auto unusable = [this](const std::string& why) {
       CAIRN_CHECK(ledger().base() > 0, "the empty state belongs to every chain");
@@ -272,7 +273,7 @@ class Start {
 
   // --- transfer
 
-  /// Fetches the missing data from the peers. If no peer can supply them, the node gives up its
+  /// Fetches the missing data from the peers. If no peer can supply it, the node gives up its
   /// incarnation and restarts with an empty ledger.
   Status Transfer(const Missing& missing) {
     CAIRN_CHECK(durable_.machine == nullptr, "no state machine is open during a transfer");
@@ -290,7 +291,8 @@ class Start {
     if (status.code() == Code::kNotFound) {
       durable_.ledger.reset();
       CAIRN_RETURN_IF_ERROR(storage::Forget(&durable_.directory, status.message(), talk_.say));
-      // A new ledger keeps the incarnation that the log has named. If this fails, the next start makes one.
+      // Creating the ledger now keeps the incarnation that was just logged. If this fails, the next
+      // start creates one.
       (void)storage::OpenOrSalvage(&durable_.directory, chain::MakeGenesis(durable_.genesis), {},
                                    talk_.say);
       talk_.restart("it has a new ledger");
@@ -328,7 +330,7 @@ class Start {
     return Status::Ok();
   }
 
-  /// Tells the replica of the ledger's holes, and of all checkpoint files.
+  /// Records the ledger's holes and size, and all checkpoint files, for the replica.
   Status DescribeLedger() {
     replica::Recovered& recovered = durable_.recovered;
     recovered.holes = ledger().holes();
@@ -356,7 +358,7 @@ class Start {
     durable_.start.counted_all_keys = range.from.empty();
   }
 
-  /// A ledger whose head and guard were both lost has forgotten its era. The chain names it, too.
+  /// Takes the era from the chain if the ledger has lost it with both its head and its guard.
   void RestoreEra() {
     const std::vector<kv::Skip>& skips = durable_.machine->skips().all();
     if (ledger().era().IsZero() && !skips.empty()) {
@@ -367,7 +369,8 @@ class Start {
     durable_.recovered.era = ledger().era();
   }
 
-  /// Opens what the node needs to prove and sign things. It is made from the chain, in the background.
+  /// Opens the history for proofs and signed heads, which is built from the chain in the
+  /// background.
   Status OpenHistory() {
     auto history = storage::HistoryStore::Open(path_, &ledger(), durable_.machine->applied(),
                                                talk_.say, durable_.base);
@@ -384,7 +387,7 @@ class Start {
     return Status::Ok();
   }
 
-  // --- the ledger and the state's folder, for all steps
+  // --- helpers for all steps
 
   [[nodiscard]] storage::Ledger& ledger() const { return *durable_.ledger; }
 
@@ -393,12 +396,13 @@ class Start {
     return is_lost ? std::optional(Missing{from}) : std::nullopt;
   }
 
-  /// The replay reads the blocks from the state's slot on. The replica also needs the last decided block.
+  /// The replay needs the blocks from the state's slot on, and the replica the last decided block.
   [[nodiscard]] std::optional<Missing> LostBlocksOfReplay() const {
     return LostBlocks(std::min(StateSlot(), ledger().head().decided));
   }
 
-  /// Passes the status of a read of the ledger on. After damage the node restarts, and salvages the ledger.
+  /// Returns the status of a ledger read. On damage it restarts the node, which salvages the
+  /// ledger.
   Status SalvageIfDamaged(const Status& read) {
     if (read.code() == Code::kIntegrity) {
       const auto marked = storage::HandleDamage(path_, DamagedPart::kLedger, read.message());
@@ -408,7 +412,7 @@ class Start {
     return read;
   }
 
-  /// No state is open after a load of the base has met damage. That counts as an empty state.
+  /// No state is open if loading the base has found damage. That counts as an empty state.
   [[nodiscard]] Status CheckStateFormat() const {
     return durable_.state ? kv::CheckFormat(*durable_.state) : Status::Ok();
   }
@@ -456,8 +460,8 @@ class Start {
     return OpenState();
   }
 
-  /// Closes the state, and calls `remove` for its folder. A database that can't be closed keeps its lock on
-  /// that path, so only a new process can open another one there.
+  /// Closes the state, and calls `remove` to dispose of its directory. A database that can't be
+  /// closed keeps its lock on that path, so only a new process can open another one there.
   Status RemoveState(const std::function<Status()>& remove) {
     durable_.machine.reset();
     const bool is_closed = storage::State::Close(std::move(durable_.state));

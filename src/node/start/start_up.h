@@ -1,6 +1,6 @@
 #pragma once
-// The start of a node: opens the directory, fetches what the replay lacks, replays the chain into the state,
-// and reports in a few lines what it found. docs/internals/recovery.md explains the steps.
+// Starts a node: opens the directory, fetches what the replay lacks, replays the chain into the
+// state, and logs what it found. docs/internals/recovery.md explains the steps.
 
 #include <string>
 
@@ -10,10 +10,11 @@
 
 namespace cairn::start {
 
-/// Errors: those of the storage classes, and Integrity if the chain does not verify (the message
-/// names the first bad slot, and nothing is changed). A state that does not belong to the chain is
-/// moved to quarantine/ and rebuilt. One that is below the base is replaced by the base's. If the file has a
-/// cluster key and the directory belongs to no cluster yet, it waits until the node can join (join.h).
+/// Returns the node's durable state, ready for the event loop. A state that does not match the
+/// chain is moved to quarantine/ and rebuilt, and a state below the base is replaced by the base's
+/// state. If the cluster file has a cluster key and the directory belongs to no cluster yet, blocks
+/// until the node can join (join.h). Damage in the ledger restarts the process, which then salvages
+/// it. Returns kIntegrity for damage that can't be repaired, or the errors of the storage classes.
 [[nodiscard]] Result<node::DurableState> StartUp(const std::string& directory,
                                                  const config::Cluster& cluster, NodeId self,
                                                  StartUpTalk talk);

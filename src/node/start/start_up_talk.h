@@ -1,5 +1,5 @@
 #pragma once
-// The callbacks by which a start logs, and restarts the process.
+// The callbacks through which a start logs and restarts the process.
 
 #include <functional>
 #include <string>
@@ -9,20 +9,20 @@
 
 namespace cairn::start {
 
-/// `say` receives the lines about damage and its repair, which are warnings. `progress` (done, all) is called now and then while
-/// blocks are verified.
 struct StartUpTalk {
+  /// Logs a warning about damage or its repair.
   std::function<void(const std::string& line)> say;
+  /// Is called periodically while blocks are verified.
   std::function<void(Slot done, Slot all)> progress;
-  /// Begins this program again; the sentence gives the reason (restart.h). Must not return.
+  /// Restarts the process (restart.h). Must not return.
   std::function<void(const std::string& why)> restart = [](const std::string& why) {
     RestartNow(why);
   };
-  /// Receives the lines of an ordinary start. Null: `say` does.
+  /// Logs the lines of an ordinary start. If null, `warn` is used.
   std::function<void(const std::string& line)> inform = nullptr;
-  /// Also receives each line that says why the node still waits to join. May be null.
+  /// Also receives each line that explains why the node is still waiting to join. May be null.
   std::function<void(const std::string& line)> waits = nullptr;
-  /// Called after each failed try to join. It may restart the process. May be null.
+  /// Is called after each failed attempt to join, and may restart the process. May be null.
   std::function<void()> between_tries = nullptr;
 };
 

@@ -25,11 +25,11 @@ namespace {
 using Outcome = replica::StartupTransfer::Outcome;
 
 constexpr int kPollMs = 50;
-// A peer that asks without pause must not keep the loop from opening its own connections.
+// A peer that sends requests without pause must not keep the loop from opening its own connections.
 constexpr int kTransferMessagesATurn = 64;
 constexpr Micros kWarnEvery = 5 * kSecond;
 
-/// The state may be far behind, so the nodes of the file count even if its table lacks them.
+/// Includes the cluster file's nodes even if `members` lacks them, because the state may be old.
 replica::Contacts ContactsAtStart(const config::Cluster& cluster, const Members& members,
                                   NodeId self) {
   replica::Contacts contacts;
@@ -81,7 +81,7 @@ class TransferLoop {
   }
 
  private:
-  /// Opens the file of the base, if there is one. For its repair, it also finds the damaged parts.
+  /// Opens the base's file, if any. If the base is to be repaired, also finds the damaged parts.
   Status OpenBaseFile() {
     auto file =
         storage::CheckpointFile::Open(directory_.path(), ledger_->base(), ledger_->base_digest());
@@ -210,8 +210,8 @@ class TransferLoop {
     return CheckCluster(*step.index);
   }
 
-  /// Returns kIntegrity if the stored file has another block 1 than this node's cluster. The network can't
-  /// tell that of a peer that does not name its block 1.
+  /// Returns kIntegrity if block 1 in the stored file is not that of this node's cluster. The
+  /// network layer can't detect this if the peer does not name its block 1.
   [[nodiscard]] Status CheckCluster(const checkpoint::Index& index) const {
     const auto file =
         storage::CheckpointFile::Open(directory_.path(), index.slot(), index.digest());
@@ -224,7 +224,7 @@ class TransferLoop {
                                    directory_.path() + ": compare the cluster files");
   }
 
-  /// `base`: the ledger's base before the transfer.
+  /// `base` is the ledger's base before the transfer.
   [[nodiscard]] Status Finish(Slot base) const {
     if (transfer_->outcome() == Outcome::kOtherChain) {
       return Status::Integrity(fmt::format(
@@ -293,7 +293,7 @@ class TransferLoop {
   storage::Ledger* ledger_;
   const std::function<void(const std::string&)>& warn_;
   std::set<NodeId>* senders_;
-  std::shared_ptr<storage::CheckpointFile> file_;  // of the base; null if it can't be opened
+  std::shared_ptr<storage::CheckpointFile> file_;  // The base's file; null if it can't be opened.
   std::string base_problem_;
   storage::CheckpointStore store_{directory_.path()};
   std::unique_ptr<net::PeerNetwork> network_;

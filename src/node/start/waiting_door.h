@@ -1,6 +1,7 @@
 #pragma once
-// The client port of a node that has no data directory yet. A thread of its own tells each client why the node
-// serves nothing, so that `cairn status` can tell a waiting node from a dead one.
+// StartupPort is the client port of a node that is waiting to join its cluster. Its own thread
+// tells each client why the node is unavailable, so that `cairn status` can distinguish a waiting
+// node from a dead one.
 
 #include <atomic>
 #include <memory>
@@ -14,10 +15,10 @@ namespace cairn::start {
 
 class WaitingDoor {
  public:
-  /// Answers all calls with kUnavailable and `why`. Errors: those of ClientDoor::Open.
+  /// Answers all calls with kUnavailable and `reason`. Returns the errors of NativePort::Open.
   static Result<std::unique_ptr<WaitingDoor>> Open(const config::Cluster& cluster, NodeId self,
                                                    std::string why);
-  /// The port is closed on return.
+  /// Closes the port before it returns.
   ~WaitingDoor();
   WaitingDoor(const WaitingDoor&) = delete;
   WaitingDoor& operator=(const WaitingDoor&) = delete;
@@ -29,7 +30,7 @@ class WaitingDoor {
   std::unique_ptr<door::Door> door_;
   const std::string why_;
   std::atomic<bool> closes_ = false;
-  std::thread thread_;  // Last: it uses the rest.
+  std::thread thread_;  // Must be last, because the thread uses the other members.
 };
 
 }  // namespace cairn::start

@@ -7,7 +7,7 @@ namespace {
 
 using net::http::Loop;
 
-// The time for which one list is built in a turn; it has one element at least.
+// Limits the time spent on one list per turn. Each turn adds at least one element.
 constexpr Micros kListSlice = 250;
 
 }  // namespace
@@ -29,7 +29,7 @@ void Errand::Begin(std::unique_ptr<ops::Op> op, Size size, std::function<void()>
   });
   auto run = [this, then = std::move(then)] {
     task_.Run(op_.get(), [this, then](Task::Event /*event*/) {
-      const auto self = shared_from_this();  // the exchange lets go of it with the reply
+      const auto self = shared_from_this();  // Sending the reply drops the exchange's reference.
       then();
     });
   };

@@ -1,6 +1,6 @@
 #pragma once
-// One request at the HTTP door, as its route sees it, from the guard to the reply. Its exchange owns it:
-// when the client goes, the errand ends, and its op with it.
+// RequestContext holds one HTTP request for its route handler, from authentication to the reply.
+// The exchange owns it, so a client that disconnects destroys the context and cancels its op.
 
 #include <cstddef>
 #include <cstdint>
@@ -19,11 +19,11 @@ namespace cairn::door {
 
 class Errand : public std::enable_shared_from_this<Errand> {
  public:
-  /// Of the reply. The op for a large one begins when the server has room for it.
+  /// The op for a large reply starts only once the server has capacity for the reply.
   enum Size : std::uint8_t { kSmall, kLarge };
 
-  /// `facts`, `runner` and `feed` must outlive the errand. For /receipt, which the etcd port serves too,
-  /// `facts` and `feed` may be null.
+  /// `config`, `runner` and `feed` must outlive the context. For /receipt, which the etcd port also
+  /// serves, `config` and `feed` may be null.
   Errand(net::http::ExchangePtr exchange, CallerPtr caller, const HttpFacts* facts, Runner* runner,
          Feed* feed);
 
@@ -33,22 +33,22 @@ class Errand : public std::enable_shared_from_this<Errand> {
   [[nodiscard]] const HttpFacts& facts() const { return *facts_; }
   [[nodiscard]] Bridge& bridge() const { return *bridge_; }
 
-  /// Runs the op, and calls `then` with it at each output and at its end. The errand keeps both until its
-  /// own end, or until the next Run.
+  /// Runs `op`, and passes it to `callback` at each output and at its end. The context keeps both
+  /// until it is destroyed or Run is called again.
   template <typename SomeOp, typename Then>
   void Run(std::unique_ptr<SomeOp> op, Size size, Then then) {
     SomeOp* const typed = op.get();
     Begin(std::move(op), size, [typed, then = std::move(then)] { then(*typed); });
   }
-  /// Goes on after an output.
+  /// Continues the op after an output.
   void Resume() { task_.Resume(); }
 
   void Send(net::http::Reply reply);
-  /// Sends the object with one more field, a list of `count` elements. It builds the list over several
-  /// turns of the loop. Requires: the object has a field.
+  /// Sends `object` with an extra field `name`, a list of `count` elements that is built over
+  /// several turns of the loop. Requires: `object` is not empty.
   void SendList(const text::Json& object, const std::string& name, std::size_t count,
                 std::function<text::Json(std::size_t index)> element);
-  /// The reply is the stream of events. False: the feed has too many viewers.
+  /// Replies with the event stream. Returns false if the feed has too many viewers.
   [[nodiscard]] bool JoinFeed() { return feed_->Add(exchange_); }
 
  private:

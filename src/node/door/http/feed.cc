@@ -14,10 +14,10 @@ using net::http::ExchangePtr;
 using text::Json;
 
 constexpr Micros kEvery = 250'000;
-// Viewers hear of a node at least so often, and know by that that it is alive.
+// An unchanged event is repeated this often, so that viewers know that the node is alive.
 constexpr Micros kAtLeastEvery = kSecond;
 constexpr Micros kPatience = 2 * kSecond;
-// Blocks in one event. A page shows no more in a row.
+// The page shows no more blocks in a row than this.
 constexpr Slot kMostBlocks = 8;
 
 }  // namespace
@@ -45,7 +45,7 @@ Feed::Feed(const HttpFacts* facts, Runner* runner)
 
 bool Feed::Add(const ExchangePtr& viewer) {
   std::erase_if(viewers_, [](const ExchangePtr& one) { return !one->open(); });
-  // A viewer is never idle, so it never gives way to a health check.
+  // A viewer's connection is never idle, so it can't be evicted in favor of a health check.
   if (viewers_.size() >= std::min(kMostViewers, facts_->most_connections / 2)) {
     return false;
   }
@@ -54,7 +54,7 @@ bool Feed::Add(const ExchangePtr& viewer) {
                                              .headers = {{"Cache-Control", "no-store"},
                                                          {"X-Accel-Buffering", "no"}}}));
   viewers_.push_back(viewer);
-  last_event_.clear();  // a new viewer knows nothing yet
+  last_event_.clear();  // The new viewer needs the event even if it is unchanged.
   has_new_viewer_ = true;
   trace_.RequestState();
   if (!std::exchange(runs_, true)) {
@@ -79,7 +79,7 @@ void Feed::TakeStatus() {
   const auto* report = std::get_if<api::StatusReport>(&call_->reply());
   event_["node"] = json::LiveNodeJson(facts_->self, report);
   event_["node"]["start"] = StartJson(facts_->start);
-  // A node that is paused answers only questions about itself.
+  // A paused node answers only calls about itself.
   if (report == nullptr || report->replica.role == api::NodeRole::kPaused) {
     return Tell();
   }

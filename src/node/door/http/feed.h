@@ -1,11 +1,9 @@
 #pragma once
-// What the viewers of the page are told: one event every quarter of a second, the same for all of
-// them, so that a thousand cost the node's loop what one costs. Without viewers nothing is asked.
+// EventFeed streams the node's state to the viewers of the web page, as server-sent events. It
+// builds one event every 250 ms for all viewers, so the node's load does not depend on their
+// number. Without viewers it makes no calls. Each event is a line of JSON (docs/reference/http.md).
 //
-// An event is one line of JSON; docs/reference/http.md lists its fields.
-//
-// Events are server-sent events, as the HTML standard has them. The feed waits for no viewer: one that does
-// not read in time loses its stream, and its browser connects again.
+// The feed never waits for a viewer: a slow one loses its stream, and its browser reconnects.
 
 #include <cstddef>
 #include <cstdint>
@@ -22,34 +20,34 @@
 
 namespace cairn::door {
 
-/// For the thread of the runner's loop.
+/// Use it only on the thread of the runner's loop.
 class Feed {
  public:
   static constexpr std::size_t kMostViewers = 256;
 
-  /// Both must outlive the feed.
+  /// Both arguments must outlive the feed.
   Feed(const HttpFacts* facts, Runner* runner);
 
-  /// Begins the reply. The viewer must have the right to read everything. False: there are too many.
+  /// Starts streaming to `viewer`, which must be allowed to read everything. Returns false if there
+  /// are too many viewers.
   [[nodiscard]] bool Add(const net::http::ExchangePtr& viewer);
-  /// Ends the streams of all viewers.
   void SendAway();
 
  private:
-  // The steps that make an event, in their order.
+  // The steps that build an event, in order.
   void Ask(api::CallBody call, void (Feed::*take)());
   void TakeStatus();
   void TakeBlocks();
   void AskUndecided();
   void TakeUndecided();
   void Tell();
-  /// Sends the event as far as it is made.
+  /// Sends the event as built so far.
   void Send();
 
   const HttpFacts* facts_;
   net::http::Loop* loop_;
   std::vector<net::http::ExchangePtr> viewers_;
-  // What the viewers have been told.
+  // What the viewers have been sent.
   Slot told_decided_ = 0;
   bool has_new_viewer_ = false;
   std::uint64_t log_last_ = 0;

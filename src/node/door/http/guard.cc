@@ -16,7 +16,7 @@ constexpr int kForbidden = 403;
 constexpr std::uint16_t kHttpPort = 80;
 constexpr std::uint16_t kHttpsPort = 443;
 
-/// "example.org:8443" of "https://example.org:8443".
+/// Returns "example.org:8443" for "https://example.org:8443".
 std::string NameIn(const std::string& origin) { return origin.substr(origin.find("//") + 2); }
 
 /// The site's own origin comes first.
@@ -30,13 +30,13 @@ std::vector<std::string> OriginsOfSite(const HttpAddress& site) {
   const std::string host = site.host.find(':') == std::string::npos
                                ? text::Lower(site.host)
                                : "[" + text::Lower(site.host) + "]";
-  // People use the names of a loopback address for each other.
+  // People use the loopback names interchangeably.
   for (const std::string& name :
        {host, std::string("127.0.0.1"), std::string("localhost"), std::string("[::1]")}) {
     const std::string origin = (site.tls ? "https://" : "http://") + name;
     add(origin + ":" + std::to_string(site.port));
     if (site.port == (site.tls ? kHttpsPort : kHttpPort)) {
-      add(origin);  // browsers leave this port out
+      add(origin);  // Browsers omit the default port.
     }
   }
   for (const std::string& url : site.urls) {
@@ -120,7 +120,7 @@ std::optional<net::http::Reply> Intercept(const net::http::Request& request, con
   if (const Status may = MayAsk(request, realm); !may.ok()) {
     return JsonError(kForbidden, CodeName(may.code()), may.message());
   }
-  // A browser asks by OPTIONS what it may send, and HAProxy how the node is.
+  // OPTIONS is a preflight if a browser sends it, but HAProxy uses it for health checks.
   if (request.method == "OPTIONS" && (request.Header("origin") || !IsForMachines(request))) {
     return WithCors(request, {.status = kNoContent});
   }

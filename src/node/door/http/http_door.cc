@@ -18,7 +18,7 @@ HttpDoor::HttpDoor(HttpFacts facts, const std::function<void(const std::string&)
   if (has_keys()) {
     tokens_.who_has = [this](const std::string& token) { return WhoHasLogin(token); };
     tokens_.who_shows = [this](const net::http::Request& request) { return WhoShows(request); };
-    // Nothing in health, metrics and the files of the page is secret.
+    // Health checks, metrics and the files of the page contain no secrets.
     tokens_.is_open = [](const net::http::Request& request) {
       return IsForMachines(request) || FindPageFile(request.path) != nullptr;
     };
@@ -35,13 +35,13 @@ HttpDoor::HttpDoor(HttpFacts facts, const std::function<void(const std::string&)
 }
 
 HttpDoor::~HttpDoor() {
-  loop().Post([this] { feed_.SendAway(); });  // or the server would wait for the viewers
+  loop().Post([this] { feed_.SendAway(); });  // Otherwise Close would wait for the viewers.
   Close();
 }
 
 void HttpDoor::SetCallers(Callers callers, bool plain_links) {
   ServerDoor::SetCallers(std::move(callers), plain_links);
-  loop().Post([this] { feed_.SendAway(); });  // who may still view comes again
+  loop().Post([this] { feed_.SendAway(); });  // Viewers that still have access reconnect.
 }
 
 void HttpDoor::SetFacts(const NodeFacts& facts) {

@@ -1,5 +1,5 @@
 #pragma once
-// The door for HTTP: health, metrics, the state of the node, and the page for people.
+// HttpPort serves health checks, metrics, the JSON API (routes.h) and the web page.
 
 #include <functional>
 #include <string>
@@ -14,7 +14,7 @@ namespace cairn::door {
 
 class HttpDoor final : public ServerDoor {
  public:
-  /// Listens at facts.sites[facts.self]. `warn` writes a line to the log.
+  /// Listens at `config.sites[config.self]`. `warn` writes a line to the log.
   HttpDoor(HttpFacts facts, const std::function<void(const std::string&)>& warn);
   ~HttpDoor() override;
   HttpDoor(const HttpDoor&) = delete;
@@ -27,7 +27,7 @@ class HttpDoor final : public ServerDoor {
   void Serve(const net::http::ExchangePtr& exchange);
   void TakeTable(const Members& table);
 
-  Slot members_at_ = 0;  // for the node's thread; the rest is for that of the loop
+  Slot members_at_ = 0;  // For the node's thread. The other members are for the loop's thread.
   HttpFacts http_facts_;
   HttpRealm realm_;
   TokenRule tokens_;

@@ -69,7 +69,7 @@ text::Json ClusterJson(const HttpFacts& facts) {
     const HttpAddress& listed = SiteAt(facts.sites, id);
     const HttpAddress& chained = SiteAt(facts.table_sites, id);
     if (listed.host.empty() && chained.host.empty()) {
-      continue;  // there is no such node
+      continue;  // There is no such node.
     }
     const text::Json url = SiteUrlJson(listed.port != 0 ? listed : chained);
     text::Json node{{"id", id}, {"url", url}, {"proxy_urls", listed.urls}};

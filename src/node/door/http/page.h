@@ -1,5 +1,5 @@
 #pragma once
-// The files of the page for people (page/), which are part of the program.
+// Serves the files of the web page (page/), which are embedded in the binary.
 
 #include <string>
 #include <string_view>
@@ -10,10 +10,10 @@
 
 namespace cairn::door {
 
-/// Null if there is no such file.
+/// Returns null if there is no such file. The path "/" means "/index.html".
 [[nodiscard]] const PageFile* FindPageFile(std::string_view path);
-/// The file, with a policy by which a browser runs nothing but these files, and lets them ask the
-/// nodes at `origins` only.
+/// Returns the file with a Content-Security-Policy under which a browser runs only the page's own
+/// files, and lets them connect only to this server and `origins`.
 [[nodiscard]] net::http::Reply PageReply(const PageFile& file,
                                          const std::vector<std::string>& origins);
 

@@ -1,6 +1,6 @@
 #pragma once
-// Reads what a request asks for beside its path. Nothing of it is passed over in silence: a write
-// whose condition was not understood must not happen.
+// Parses the query parameters and conditional headers of an HTTP request. Unknown ones are errors,
+// because a write whose condition was not understood must not happen.
 
 #include <cstdint>
 #include <string>
@@ -12,17 +12,17 @@
 
 namespace cairn::door {
 
-/// Usage, with the nearest known name, if a parameter is unknown or comes twice. `_`, by which scripts
-/// get past caches, is always allowed.
+/// Returns kUsage if a parameter is repeated or unknown, and suggests the nearest known name.
+/// Always allows `_`, which scripts use to bypass caches.
 [[nodiscard]] Status CheckParameters(const net::http::Request& request,
                                      const std::vector<std::string>& known);
 
-/// A number among the parameters. Usage if it is none.
+/// Returns `default_value` if the parameter is absent, and kUsage if it is not an unsigned number.
 [[nodiscard]] Result<std::uint64_t> NumberIn(const net::http::Request& request, const char* name,
                                              std::uint64_t standard);
 
-/// What must hold for a write of `key`, by `revision=N`, `If-None-Match: *` and `If-Match: *`. Usage for
-/// any other condition, except those that RFC 9110 says to ignore.
+/// Returns the conditions for a write of `key`, from `revision=N`, `If-None-Match: *` and
+/// `If-Match: *`. Returns kUsage for any other condition, unless RFC 9110 says to ignore it.
 [[nodiscard]] Result<std::vector<api::Compare>> ConditionsOf(const net::http::Request& request,
                                                              const std::string& key);
 

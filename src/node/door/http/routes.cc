@@ -42,7 +42,6 @@ constexpr int kNotFound = 404;
 constexpr int kWrongMethod = 405;
 constexpr int kUnavailable = 503;
 
-/// The HTTP status for an answer.
 int StatusOf(Code code) {
   switch (code) {
     case Code::kOk:
@@ -83,7 +82,7 @@ Reply Hangs(Micros since) {
                    "the node's loop has done nothing for " + text::SecondsText(since) + "\n");
 }
 
-/// Refuses the request if one of the statuses is a failure, and tells whether it did.
+/// Replies with the first error among `statuses`. Returns whether there was one.
 bool Refuses(Errand& errand, std::initializer_list<Status> statuses) {
   const auto* const why = std::ranges::find_if_not(statuses, &Status::ok);
   if (why != statuses.end()) {
@@ -103,7 +102,7 @@ void RefuseReply(Errand& errand, const ops::Call& call) {
          call.status().ok() ? Status::Other("the node gave an unexpected answer") : call.status());
 }
 
-/// Runs one call, and passes its reply on if that has the expected type. Otherwise it refuses the request.
+/// Makes one call, and passes a reply of the expected type to `callback`. Otherwise sends an error.
 template <typename Expected, typename Then>
 void AskFor(Errand& errand, api::CallBody body, Then then, Errand::Size size = Errand::kSmall) {
   errand.Run(std::make_unique<ops::Call>(std::move(body)), size,
@@ -182,7 +181,7 @@ void ServeStatus(Errand& errand) {
 
 void ServeCluster(Errand& errand) { errand.Send(JsonReply(ClusterJson(errand.facts()))); }
 
-/// Log lines and events name keys, whoever they belong to.
+/// Denies a client that is limited to prefixes, because log lines and events may name any key.
 Status MaySeeAll(const CallerPtr& caller) {
   return caller == nullptr || !caller->is_limited()
              ? Status::Ok()
@@ -221,7 +220,7 @@ void SendBlocks(Errand& errand, const api::ChainPart& part) {
   });
 }
 
-/// A request that names no first slot gets the blocks from the node's base on.
+/// If the request has no `from` and the range begins with pruned blocks, starts at the node's base.
 void AskForBlocks(Errand& errand, api::ChainCall range) {
   // A client with prefixes must not learn the outcomes of other clients' writes.
   range.with_unchanged = MaySeeAll(errand.caller()).ok();
@@ -272,7 +271,7 @@ void ServeBlock(Errand& errand) {
   AskFor<api::ChainPart>(errand, api::ChainCall{slot, slot}, send, Errand::kLarge);
 }
 
-/// The part must live as long as the errand.
+/// `part` must stay alive until the reply is sent.
 void SendEntries(Errand& errand, const api::RangePart& part, bool are_versions) {
   errand.SendList({{"revision", part.revision},
                    {"slot", part.slot},
@@ -294,7 +293,7 @@ void ServeKeys(Errand& errand) {
   if (prefix.size() > kMaxKeyBytes || from.size() > kMaxKeyBytes + 1) {
     return Refuse(errand, Status::Usage("a key has 4 KiB at most"));
   }
-  // A page is the first part that has entries. The scan goes on only to find the key after it.
+  // A page is the first part that has entries. The scan continues only to find the next key.
   const auto page = std::make_shared<api::RangePart>();
   auto whole = std::make_unique<ops::Scan>(
       ops::Query{.from = std::max(from, prefix),
@@ -334,8 +333,8 @@ void ServeHistory(Errand& errand) {
       [&errand](const api::RangePart& part) { SendEntries(errand, part, true); }, Errand::kLarge);
 }
 
-/// Asks for a proof, and sends it as a file of that name, which must be a literal.
-/// If `only_key` is not empty, a receipt discloses no other value.
+/// Requests a proof, and sends it as an attachment called `name`, which must be a literal. If
+/// `only_key` is not empty, a receipt hides the values of all other keys.
 template <typename Call>
 void SendProof(Errand& errand, Call call, std::string_view name, const std::string& only_key = "") {
   const Result<std::uint64_t> after = NumberIn(errand.request(), "after", 0);
@@ -497,7 +496,7 @@ struct Route {
   std::string method;
   std::string path;
   void (*serve)(Errand& errand) = nullptr;
-  std::vector<std::string> parameters = {};  ///< None: unknown parameters are ignored.
+  std::vector<std::string> parameters = {};  ///< If empty, unknown parameters are ignored.
 };
 
 const std::vector<Route>& AllRoutes() {

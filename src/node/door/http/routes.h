@@ -1,11 +1,11 @@
 #pragma once
-// The paths that a node serves over HTTP. Each translates its request into an op, and the result into JSON.
+// The routes of the HTTP port. Each translates its request into an op, and the result into a reply.
 
 #include "node/door/http/errand.h"
 
 namespace cairn::door {
 
-/// Begins to serve the request, and waits for nothing.
+/// Starts to serve the request, without blocking.
 void ServeRoute(Errand& errand);
 
 }  // namespace cairn::door

@@ -10,9 +10,9 @@ namespace {
 constexpr Micros kTracePollInterval = 100'000;
 constexpr Micros kWholeTrace = ~Micros{0};
 constexpr std::size_t kEarlierEvents = 100;
-/// About 40 KB of JSON, so that one event of the feed does not disconnect a viewer.
+/// About 40 KB of JSON, so that a single feed event does not disconnect a viewer.
 constexpr std::size_t kTraceTailEvents = 250;
-/// A burst of this many events, or about 500 writes, arrives whole. A lasting load has gaps.
+/// A burst of this many events, about 500 writes, arrives complete. Sustained load causes gaps.
 constexpr std::size_t kBurstEvents = 4000;
 
 }  // namespace
@@ -74,7 +74,7 @@ text::Json TraceTail::TakeNew() {
 }
 
 void TraceTail::Poll() {
-  // A call without a position skips to the present, so the feed of a busy node does not fall behind.
+  // A call without a position skips to the present, so that a busy node's feed does not lag.
   const bool skips = life_ != 0 && new_.size() >= kTraceTailEvents;
   call_.emplace(api::TraceCall{.kinds = api::kTraceAll | api::kTraceReplay,
                                .life = skips ? 0 : life_,

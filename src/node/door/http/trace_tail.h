@@ -1,6 +1,7 @@
 #pragma once
-// Polls the node's trace for the feed, and keeps its newest events as JSON (docs/reference/http.md).
-// It has a task of its own, because a node that is about to crash answers no other call.
+// TraceTail polls the node's trace for the EventFeed, and keeps the newest events as JSON
+// (docs/reference/http.md). It has its own task, because a node that is about to crash answers only
+// trace calls.
 
 #include <cstddef>
 #include <cstdint>
@@ -14,23 +15,22 @@
 
 namespace cairn::door {
 
-/// Returns the event as the page reads it.
+/// Returns the event in the format that the web page reads.
 [[nodiscard]] text::Json TraceEventJson(const api::TraceEvent& event);
 
-/// For the thread of the runner's loop.
+/// Use it only on the thread of the runner's loop.
 class TraceTail {
  public:
-  /// The runner must outlive this object. `on_crash` must send the new events at once, and
-  /// `on_burst` may do so.
+  /// `runner` must outlive this object. `on_crash` must send the new events at once; `on_burst`
+  /// may.
   TraceTail(Runner* runner, std::function<void()> on_crash, std::function<void()> on_burst);
 
-  /// Starts or stops the polling.
   void Follow(bool follows);
-  /// Asks for an event with the node's whole state, from which a new viewer can replay the later events.
+  /// Requests an event with the node's whole state, from which a new viewer replays later events.
   void RequestState() { wants_state_ = true; }
-  /// Returns the events since the last call. A "gap" event replaces those beyond a limit.
+  /// Returns the events since the last call. A "gap" event replaces any that were skipped.
   [[nodiscard]] text::Json TakeNew();
-  /// Returns the last events that TakeNew has returned.
+  /// Returns the last events that TakeNewEvents has returned.
   [[nodiscard]] text::Json Earlier() const { return earlier_; }
 
  private:

@@ -11,21 +11,21 @@
 namespace cairn::door {
 namespace {
 
-// Messages that one call of Next checks, so that garbage can't keep the loop from its work.
+// Limits the work of one call of Next, so that invalid messages can't starve the event loop.
 constexpr int kMostLooks = 64;
-// Bytes of memory for all connections: for incoming data, and for queued replies.
+// The memory limits for all connections together: for incoming data, and for queued replies.
 constexpr std::size_t kMostHeld = std::size_t{32} << 20;
 constexpr std::size_t kMostUnsent = std::size_t{64} << 20;
-// Bytes of all calls that were not answered yet. One connection may use a kPart-th of what is left
-// of them: much if there are few connections, little if there are many.
+// Limits the total size of unanswered calls. One connection may use a quarter of the remainder,
+// which is much if there are few connections and little if there are many.
 constexpr std::size_t kMostOpen = kMaxQueuedBytes / 4 * 3;
 constexpr std::size_t kPart = 4;
-// For one connection: twice the open requests of a session, and the bytes of unread replies.
+// Limits per connection: twice the open requests of a session, and the bytes of unread replies.
 constexpr std::size_t kMostCalls = 2 * kMaxOpenRequests;
 constexpr std::size_t kMostUnread = std::size_t{1} << 20;
-// If a client leaves more bytes than this unread, further replies to it are dropped.
+// If a client leaves this many bytes unread, further replies to it are dropped.
 constexpr std::size_t kMostLeft = std::size_t{16} << 20;
-// Bytes of replies that ServeDeferred may create in one turn. They are copied twice.
+// Limits the bytes of replies that ServeDeferred creates in one turn. They are copied twice.
 constexpr std::size_t kBytesATurn = std::size_t{4} << 20;
 constexpr std::uint64_t kRefusalsAtOnce = 1024;
 
@@ -251,14 +251,13 @@ void ClientDoor::Reply(const ReturnAddress& to, const api::ReplyBody& body) {
     observer()(to, body, port_->Has(to.connection));
   }
   if (port_->unsent(to.connection) >= kMostLeft || port_->unsent() >= kMostUnsent + kMostLeft) {
-    ++lost_;  // the client will ask again if it still exists
+    ++lost_;  // The client retries if it is still alive.
   } else {
     replies_.Add(to, body);
   }
   Settle(to);
 }
 
-// The call was answered.
 void ClientDoor::Settle(const ReturnAddress& to) {
   const auto account = accounts_.find(to.connection);
   if (account != accounts_.end()) {
@@ -295,7 +294,7 @@ void ClientDoor::Defer(InboundCall call) {
 
 void ClientDoor::TakeTurn(std::uint64_t connection, Account& account) {
   if (account.owed.empty() || account.in_turns || Unread(connection, account) >= kMostUnread) {
-    return;  // continues when the client has read something
+    return;  // Resumes when the client has read some replies.
   }
   account.in_turns = true;
   turns_.push_back(connection);
@@ -332,7 +331,7 @@ void ClientDoor::ServeDeferred(const std::function<std::size_t(InboundCall&)>& s
     Account& account = found->second;
     account.in_turns = false;
     if (account.owed.empty() || Unread(connection, account) >= kMostUnread) {
-      continue;  // continues when the client has read something
+      continue;  // Resumes when the client has read some replies.
     }
     if (Unread() >= kMostUnsent) {
       crowded_.push_back(connection);
@@ -340,7 +339,7 @@ void ClientDoor::ServeDeferred(const std::function<std::size_t(InboundCall&)>& s
     }
     InboundCall call = std::move(account.owed.front());
     account.owed.pop_front();
-    TakeTurn(connection, account);  // at the end of the queue
+    TakeTurn(connection, account);  // Goes to the back of the queue.
     bytes += serve(call);
   }
 }

@@ -1,6 +1,6 @@
 #pragma once
-// The door for cairn's own protocol (docs/internals/protocol.md) over ZeroMQ. It decodes frames
-// into single calls. Replies to one connection between two calls of Flush share a frame.
+// NativePort serves cairn's own protocol (docs/internals/protocol.md) over ZeroMQ. It splits frames
+// into single calls. The replies to one connection between two calls of Flush share a frame.
 
 #include <cstdint>
 #include <deque>
@@ -27,9 +27,9 @@ struct ClientDoorOptions {
   std::string cluster_name;
   std::string host;  ///< The address to which the port is bound.
   std::uint16_t client_port = 0;
-  /// Writes a line to the log; called at a bounded rate.
+  /// Writes a line to the log. The port limits the rate of calls.
   std::function<void(const std::string&)> warn;
-  /// This node's key; nothing if the links have none.
+  /// This node's key; empty if the cluster has no keys.
   std::optional<keys::LinkKeys> key = std::nullopt;
   std::size_t most_connections = 10'000;
   /// Serves a client without a key only if it runs as the node's user or as root.
@@ -38,7 +38,7 @@ struct ClientDoorOptions {
 
 class ClientDoor final : public Door {
  public:
-  /// Starts to listen; errors are those of net::Listener::Open.
+  /// Starts to listen. Returns the errors of net::Listener::Open.
   static Result<std::unique_ptr<ClientDoor>> Open(ClientDoorOptions options);
 
   [[nodiscard]] int descriptor() const override { return port_->descriptor(); }
@@ -66,11 +66,11 @@ class ClientDoor final : public Door {
   [[nodiscard]] std::uint64_t unsent() const override { return replies_.unsent() + lost_; }
 
  private:
-  /// The resources of this node that a connection uses.
+  /// The resources that one connection uses.
   struct Account {
     std::size_t calls = 0;
-    std::size_t bytes = 0;    // of these calls
-    std::size_t awaited = 0;  // bytes that are reserved for replies
+    std::size_t bytes = 0;    // The total size of the open calls.
+    std::size_t awaited = 0;  // For replies.
     std::deque<InboundCall> owed{};
     bool in_turns = false;
   };
@@ -85,7 +85,7 @@ class ClientDoor final : public Door {
   void TakeNews();
   void Close(std::uint64_t connection);
   void Settle(const ReturnAddress& to);
-  /// Bytes of replies that the client has not read yet, including reserved ones.
+  /// Returns the bytes of replies that the client has not read yet, including reserved bytes.
   [[nodiscard]] std::size_t Unread(std::uint64_t connection, const Account& account) const;
   [[nodiscard]] std::size_t Unread() const { return port_->unsent() + awaited_; }
   void TakeTurn(std::uint64_t connection, Account& account);
@@ -98,19 +98,19 @@ class ClientDoor final : public Door {
   net::WarnLimiter limiter_;
   ReplyQueue replies_;
   net::CallDecoder decoder_;
-  // Describes the frame whose calls the decoder returns.
+  // The next four describe the frame that is being decoded.
   ReturnAddress said_;
   bool may_be_astray_ = false;
   std::string remote_;
   std::shared_ptr<const api::Caller> caller_;
   std::unordered_map<std::uint64_t, Account> accounts_;
-  std::deque<std::uint64_t> turns_;     // have postponed calls, and there is room
-  std::vector<std::uint64_t> crowded_;  // have postponed calls, but all replies take too much
+  std::deque<std::uint64_t> turns_;     // Connections whose deferred calls can be served.
+  std::vector<std::uint64_t> crowded_;  // Connections that wait for the port's total to fall.
   std::uint64_t refused_ = 0;
   std::uint64_t dropped_ = 0;
   std::uint64_t lost_ = 0;
-  std::size_t awaited_ = 0;     // of all connections
-  std::size_t open_bytes_ = 0;  // of all calls that are not yet replied to
+  std::size_t awaited_ = 0;     // For the replies to all connections.
+  std::size_t open_bytes_ = 0;  // The total size of all unanswered calls.
 };
 
 }  // namespace cairn::door

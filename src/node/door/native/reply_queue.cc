@@ -8,9 +8,9 @@
 namespace cairn::door {
 namespace {
 
-// Connections whose memory is kept; after a burst the rest is freed.
+// After a burst, only this many connections keep their buffers.
 constexpr std::size_t kKeptConnections = 256;
-// Bytes. Copying such a value costs more than a frame does.
+// A value of this size ends its frame, because copying it would cost more than another frame.
 constexpr std::size_t kEndsAFrame = std::size_t{64} << 10;
 
 }  // namespace
@@ -49,7 +49,7 @@ ReplyQueue::Connection& ReplyQueue::ConnectionOf(const ReturnAddress& to) {
 void ReplyQueue::SetFormed(const Hash& block_1) {
   Flush();
   header_.cluster.formed = block_1;
-  connections_.clear();  // their frames have the old header
+  connections_.clear();  // Their batches have the old header.
 }
 
 void ReplyQueue::SetMembersAt(Slot slot) {

@@ -1,6 +1,6 @@
 #pragma once
-// Queues replies to clients. The replies of one turn of the event loop share one frame for each
-// connection, because each frame has a fixed cost. Flush sends them all.
+// ReplyQueue batches the replies of one turn of the event loop into one frame per connection,
+// because each frame has a fixed cost.
 
 #include <cstdint>
 #include <unordered_map>
@@ -15,18 +15,18 @@ namespace cairn::door {
 
 class ReplyQueue {
  public:
-  /// `port` and `limiter` are not owned and must outlive this object.
+  /// `listener` and `limiter` are not owned and must outlive this object.
   ReplyQueue(net::ClientHeader header, net::Listener* port, net::WarnLimiter* limiter);
 
-  /// Replies to one connection keep their order. A frame that has become large is sent at once.
+  /// Queues a reply. Replies to one connection keep their order. A large frame is sent at once.
   void Add(const ReturnAddress& to, const api::ReplyBody& body);
-  /// Later frames also name the cluster by the hash of its block 1.
+  /// Makes later frames also identify the cluster by the hash of its block 1.
   void SetFormed(const Hash& block_1);
-  /// Later frames say that the table of members is of this slot.
+  /// Makes later frames report `slot` as that of the current member table.
   void SetMembersAt(Slot slot);
-  /// Passes all queued replies to the port.
+  /// Passes all queued replies to the listener.
   void Flush();
-  /// Replies that were lost: the connection is closed, or the reply is too large.
+  /// Returns the number of replies lost because they were too large or the connection was closed.
   [[nodiscard]] std::uint64_t unsent() const { return unsent_; }
 
  private:
@@ -36,13 +36,13 @@ class ReplyQueue {
     net::ReplyBatch batch;
   };
   Connection& ConnectionOf(const ReturnAddress& to);
-  /// Sends the queued replies, and `last` as the answer to that call.
+  /// Sends the queued replies, followed by `last`, if not null, as the answer to `call_id`.
   void Send(Connection& connection, std::uint64_t call_id = 0, const api::Answer* last = nullptr);
 
   net::ClientHeader header_;
   net::Listener* port_;
   net::WarnLimiter* limiter_;
-  // The first `used_` have replies in this turn; the others keep their memory for later use.
+  // The first `num_active_` entries have replies in this turn. The others are kept for reuse.
   std::vector<Connection> connections_;
   std::size_t used_ = 0;
   std::unordered_map<std::uint64_t, std::size_t> places_;
