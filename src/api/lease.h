@@ -15,6 +15,13 @@ namespace cairn::api {
 /// A random, nonzero number.
 using LeaseId = std::uint64_t;
 
+/// Maps a random number to an id that cairn and etcd's clients spell alike. Those clients treat ids
+/// as signed and omit leading zeros in lock keys, so the first of the 16 hex digits is 1 to 7.
+[[nodiscard]] constexpr LeaseId LeaseIdFrom(std::uint64_t random) {
+  constexpr LeaseId kFirst = LeaseId{1} << 60U;
+  return kFirst + random % (7 * kFirst);
+}
+
 /// Bounds on a lease's time to live.
 inline constexpr std::uint32_t kMinLeaseSeconds = 1;
 inline constexpr std::uint32_t kMaxLeaseSeconds = 365 * 24 * 3600;

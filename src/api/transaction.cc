@@ -28,9 +28,9 @@ Status CheckSpan(const KeySpan& keys) {
   if (keys.to && keys.from.empty()) {
     return keys.to->empty() ? Status::Ok() : CheckKeyBytes(*keys.to, "the end of a range");
   }
-  Status status = CheckKeyBytes(keys.from, "a key");
-  return status.ok() && keys.to && !keys.to->empty() ? CheckKeyBytes(*keys.to, "the end of a range")
-                                                     : status;
+  CAIRN_RETURN_IF_ERROR(CheckKeyBytes(keys.from, "a key"));
+  return keys.to && !keys.to->empty() ? CheckKeyBytes(*keys.to, "the end of a range")
+                                      : Status::Ok();
 }
 
 Status CheckKeys(const Transaction& transaction);

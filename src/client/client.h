@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "api/lease_id.h"
+#include "api/lease.h"
 #include "api/ops/session.h"
 #include "api/ops/watch.h"
 #include "client/link/exchange.h"

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "api/lease.h"
-#include "api/lease_id.h"
 #include "api/ops/scan.h"
 #include "base/system/clock.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "api/lease_id.h"
+#include "api/lease.h"
 #include "api/ops/observer.h"
 #include "api/ops/queue.h"
 #include "base/common/limits.h"
