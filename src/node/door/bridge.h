@@ -32,6 +32,9 @@ using CallerPtr = std::shared_ptr<const api::Caller>;
 /// Returns the caller for the calls that the port makes for itself. It may read everything.
 [[nodiscard]] const CallerPtr& ThisProgram();
 
+/// A liveness probe fails once Bridge::TimeSinceLastTurn reaches this. A slow disk takes less.
+inline constexpr Micros kStuck = 15 * kSecond;
+
 class Bridge : public Door {
  public:
   struct Options {
@@ -125,7 +128,7 @@ class Bridge : public Door {
 
  private:
   // In a ReturnAddress, `connection` is the ticket, `call_id` distinguishes the uses of a ticket,
-  // `bytes` is the size of a write, and `awaited` is nonzero if the receiver has a reservation.
+  // `bytes` is the size of a write, and `reserved_bytes` is nonzero if there is a reservation.
   struct Notice {
     ReturnAddress call;
     std::optional<Revision> hurries_to;  // Empty if the call is withdrawn.

@@ -36,7 +36,7 @@ class Task final : private Bridge::Receiver {
   enum class Event : std::uint8_t {
     kOutput,    ///< The op has output, and pauses until Resume.
     kEnd,       ///< The op has ended; see its status.
-    kProgress,  ///< See InterruptWatch. The op continues.
+    kProgress,  ///< See RequestProgress. The op continues.
   };
   /// A callback may destroy the task and the op, or run another op.
   using Then = std::function<void(Event event)>;
@@ -54,8 +54,8 @@ class Task final : private Bridge::Receiver {
   /// next Run or Stop, so the callback must not own the task. Terms::deadline is on the clock of
   /// net::http::Loop::now.
   void Run(ops::Op* op, Then then);
-  /// Continues after an output, or after the op was restarted, interrupted or cancelled. May be
-  /// called at any time.
+  /// Continues after an output, or after the op was restarted, cancelled or asked for progress.
+  /// May be called at any time.
   ///
   /// The reply behind an output counts against the bridge's limit until Resume, Run or Stop. If
   /// other calls wait for that capacity, an op that stays paused for seconds is cancelled. Only a

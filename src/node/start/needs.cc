@@ -133,15 +133,12 @@ Needs NeedsOfServer() { return {"a node", 192, 24, 1024 * kMiB, 128 * kMiB}; }
 Needs NeedsOfTool() { return {"this command", 64, 12, 512 * kMiB, kMiB}; }
 
 Status CheckLimits(const Needs& needs) {
-  Status status = CheckLimit(RLIMIT_NOFILE, "open files", "-n", 1, needs.who, needs.files);
-  if (status.ok()) {
-    status = CheckLimit(RLIMIT_AS, "address space", "-v", kMiB, needs.who, needs.address_bytes);
-  }
-  if (status.ok()) {
-    status =
-        CheckLimit(RLIMIT_FSIZE, "the size of a file", "-f", kMiB, needs.who, needs.file_bytes);
-  }
-  return status.ok() ? CheckThreads(needs) : status;
+  CAIRN_RETURN_IF_ERROR(CheckLimit(RLIMIT_NOFILE, "open files", "-n", 1, needs.who, needs.files));
+  CAIRN_RETURN_IF_ERROR(
+      CheckLimit(RLIMIT_AS, "address space", "-v", kMiB, needs.who, needs.address_bytes));
+  CAIRN_RETURN_IF_ERROR(
+      CheckLimit(RLIMIT_FSIZE, "the size of a file", "-f", kMiB, needs.who, needs.file_bytes));
+  return CheckThreads(needs);
 }
 
 void PrepareBackgroundWork() {

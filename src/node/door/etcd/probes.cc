@@ -12,7 +12,7 @@
 #include "api/ops/call.h"
 #include "api/readiness.h"
 #include "base/text/json.h"
-#include "node/door/liveness.h"
+#include "node/door/bridge.h"
 
 namespace cairn::door::etcd {
 namespace {

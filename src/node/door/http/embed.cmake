@@ -24,7 +24,7 @@ foreach(file ${FILES})
   math(EXPR number "${number} + 1")
 endforeach()
 file(WRITE ${OUT} "// Written by embed.cmake from src/node/door/http/page.
-#include \"node/door/http/page_files.h\"
+#include \"node/door/http/page.h\"
 
 namespace cairn::door {
 namespace {

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <utility>
+#include <variant>
 
 #include "node/door/http/errand.h"
 #include "node/door/http/page.h"
@@ -14,7 +15,7 @@ HttpDoor::HttpDoor(HttpFacts facts, const std::function<void(const std::string&)
       http_facts_(std::move(facts)),
       realm_{http_facts_.sites, http_facts_.sites.at(http_facts_.self).port},
       feed_(&http_facts_, runner()),
-      site_watch_(runner(), [this](const Members& table) { TakeTable(table); }) {
+      status_task_(runner(), ThisProgram()) {
   if (has_keys()) {
     tokens_.who_has = [this](const std::string& token) { return WhoHasLogin(token); };
     tokens_.who_shows = [this](const net::http::Request& request) { return WhoShows(request); };
@@ -47,13 +48,24 @@ void HttpDoor::SetCallers(Callers callers, bool plain_links) {
 void HttpDoor::SetFacts(const NodeFacts& facts) {
   ServerDoor::SetFacts(facts);
   if (std::exchange(members_at_, facts.members_at) != facts.members_at) {
-    loop().Post([this] { site_watch_.Ask(); });
+    loop().Post([this] { RefreshSites(); });
   }
 }
 
-void HttpDoor::TakeTable(const Members& table) {
-  http_facts_.table_sites = SitesOf(table, http_facts_);
-  realm_.sites = AllSites(http_facts_);
+void HttpDoor::RefreshSites() {
+  retry_timer_.Cancel();
+  status_task_.Stop();
+  status_call_.emplace(api::StatusCall{}, ops::Terms{.patience = 2 * kSecond});
+  status_task_.Run(&*status_call_, [this](Task::Event /*event*/) { OnStatusReply(); });
+}
+
+void HttpDoor::OnStatusReply() {
+  if (const auto* const report = std::get_if<api::StatusReport>(&status_call_->reply())) {
+    http_facts_.table_sites = SitesOf(report->members.table, http_facts_);
+    realm_.sites = AllSites(http_facts_);
+  } else {
+    retry_timer_ = loop().After(kSecond, [this] { RefreshSites(); });
+  }
 }
 
 void HttpDoor::Serve(const net::http::ExchangePtr& exchange) {

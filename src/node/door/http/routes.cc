@@ -26,7 +26,6 @@
 #include "core/chain/disclosure.h"
 #include "node/door/http/page.h"
 #include "node/door/http/parameters.h"
-#include "node/door/liveness.h"
 
 namespace cairn::door {
 namespace {

@@ -15,7 +15,7 @@
 #include "base/common/limits.h"
 #include "core/chain/block_format.h"
 #include "core/chain/sha256.h"
-#include "node/door/http/page_files.h"
+#include "node/door/http/page.h"
 #include "tests/unit/node/door/http/http_client.h"
 #include "tests/unit/node/door/node_loop.h"
 
