@@ -96,11 +96,11 @@ class PageLines(unittest.TestCase):
     def test_line_ends_come_back_as_they_were_or_the_text_is_not_offered(self):
         with tempfile.TemporaryDirectory() as folder:
             shutil.copy(PAGE / "lines.js", f"{folder}/lines.mjs")
-            script = r"""import { lineEndsOf, stored } from './lines.mjs';
+            script = r"""import { detectLineEnds, restoreLineEnds } from './lines.mjs';
                 const box = (text) => text.replace(/\r\n?/g, '\n');
                 console.log(JSON.stringify(JSON.parse(process.argv[1]).map((text) =>
-                  lineEndsOf(text) === 'mixed' ? null
-                    : stored(box(text), lineEndsOf(text) === 'crlf'))));"""
+                  detectLineEnds(text) === 'mixed' ? null
+                    : restoreLineEnds(box(text), detectLineEnds(text) === 'crlf'))));"""
             kept = ["", "a\nb\n", "a\r\n\r\nb\r\n"]
             mixed = ["a\r\nb\n", "a\rb", "a\r\r\n"]
             done = subprocess.run(

@@ -1,12 +1,12 @@
 // The logic of the grid of disks and of the timeline. page_test.py runs this beside a copy of the page.
 
 import assert from 'assert';
-import { labelOf } from './dom.js';
+import { blockLabel } from './dom.js';
 import { Recording } from './recording.js';
-import { captionOf, gridOf } from './rows.js';
+import { buildGrid, gridCaption } from './grid.js';
 import { stateAt } from './replay.js';
 import { Scene } from './scene.js';
-import { isRecorded, LANDMARKS, landmarksIn, stepsOf } from './steps.js';
+import { buildSteps, findLandmarks, isRecorded, LANDMARKS } from './steps.js';
 
 // A block's hash is its name here.
 const WRITES = { pay: 'pay=100', tip: 'tip=5' };
@@ -53,8 +53,8 @@ const lossTo = (id, label) => [
 const LOSS = lossTo('tip');
 
 function scenesOf(recording) {
-  const { steps, events, facts } = stepsOf(recording.ordered());
-  return steps.map((step) => Object.assign(step, { scene: new Scene(stateAt(events, step), { ids: [1, 2, 3], facts }, step) }));
+  const { steps, events, catalog } = buildSteps(recording.ordered());
+  return steps.map((step) => Object.assign(step, { scene: new Scene(stateAt(events, step), { ids: [1, 2, 3], catalog }, step) }));
 }
 function play(script, skew = () => 0, limit = undefined) {
   const recording = new Recording(isRecorded, limit);
@@ -62,12 +62,12 @@ function play(script, skew = () => 0, limit = undefined) {
   return scenesOf(recording);
 }
 /** Returns each node's promise and its cell of slot 4. */
-const disksAt = ({ scene }) => scene.grid(4).rows.map(({ facts, cells }) => {
+const disksAt = ({ scene }) => scene.grid(4).rows.map(({ disk, cells }) => {
   const { state: kind, block: held, variant } = cells.find(({ slot }) => slot === 4);
-  return [facts?.promised ?? '?', kind, held?.requests && labelOf(held), variant && 'rival'].filter(Boolean).join(' ');
+  return [disk?.promised ?? '?', kind, held?.requests && blockLabel(held), variant && 'rival'].filter(Boolean).join(' ');
 });
 const sentences = (steps, landmark) => steps.filter(LANDMARKS[landmark]).map(({ sentence }) => sentence).join('\n');
-const landmarkIn = (steps, name) => landmarksIn(steps, name).at(-1) ?? -1;
+const landmarkIn = (steps, name) => findLandmarks(steps, name).at(-1) ?? -1;
 
 const TESTS = {
   theLessonWithAnyClocks() {
@@ -93,7 +93,7 @@ const TESTS = {
     assert.deepStrictEqual(steps.filter(({ node }) => node < 0).map(({ label }) => label), ['pay=100', 'no ack']);
 
     const later = play([...STATUS, ...LESSON, [2, { verb: 'crash', when: 'failProcess' }]]);
-    assert.deepStrictEqual(['Crash', 'Surviving write'].map((name) => landmarksIn(later, name).length), [2, 1], 'earlier landmarks stay within reach');
+    assert.deepStrictEqual(['Crash', 'Surviving write'].map((name) => findLandmarks(later, name).length), [2, 1], 'earlier landmarks stay within reach');
     const stopped = play([...STATUS, ...LESSON, ...[1, 2, 3].map((id) => [id, { verb: 'silent' }])]);
     assert.deepStrictEqual(['Crash', 'Surviving write'].map((name) => stopped[landmarkIn(stopped, name)].verb), ['crash', 'decided']);
   },
@@ -156,14 +156,14 @@ const TESTS = {
   aRecordingSurvivesAReload() {
     const [before, after] = [new Recording(isRecorded), new Recording(isRecorded)];
     const stream = [{ verb: 'synced', number: 1, time: 2 }, { verb: 'synced', number: 2, time: 3, slot: 1 }];
-    before.take(1, { time: 1, tip: 0 }, stream.slice(0, 1));
+    before.ingest(1, { time: 1, tip: 0 }, stream.slice(0, 1));
     after.resume(JSON.parse(JSON.stringify([...before.lanes])));
-    after.take(1, { time: 1, tip: 0 }, stream);
+    after.ingest(1, { time: 1, tip: 0 }, stream);
     assert.strictEqual(after.ordered().map(({ verb }) => verb).join(' '), 'start synced synced');
   },
 
   invisibleCharactersAreEscaped() {
-    assert.strictEqual(labelOf({ requests: [summary('a\u202eb', '</script>')] }), 'a\\u{202e}b=</script>');
+    assert.strictEqual(blockLabel({ requests: [summary('a\u202eb', '</script>')] }), 'a\\u{202e}b=</script>');
   },
 
   anyEventMayBeMissing() {
@@ -177,21 +177,21 @@ const TESTS = {
   repeatsGapsRestartsAndSilences() {
     const recording = new Recording(isRecorded);
     const syncs = (...numbers) => numbers.map((number) => ({ verb: 'synced', number, time: 10 + number }));
-    recording.take(1, { time: 1, tip: 0 }, syncs(1, 2));
-    recording.take(1, { time: 1, tip: 0 }, syncs(1, 2, 5));
-    recording.take(1, { time: 20, tip: 4, replayed: 2 }, [{ verb: 'crash', number: 1, time: 21 }]);
-    recording.lose(1);
+    recording.ingest(1, { time: 1, tip: 0 }, syncs(1, 2));
+    recording.ingest(1, { time: 1, tip: 0 }, syncs(1, 2, 5));
+    recording.ingest(1, { time: 20, tip: 4, replayed: 2 }, [{ verb: 'crash', number: 1, time: 21 }]);
+    recording.markSilent(1);
     assert.strictEqual(recording.ordered().map(({ verb }) => verb).join(' '), 'start synced synced gap synced silent start replay crash');
-    recording.take(2, null, syncs(1));
-    recording.lose(2);
-    recording.take(2, null, [{ verb: 'crash', number: 2, time: 30 }]);
+    recording.ingest(2, null, syncs(1));
+    recording.markSilent(2);
+    recording.ingest(2, null, [{ verb: 'crash', number: 2, time: 30 }]);
     assert.deepStrictEqual(recording.ordered().filter(({ node }) => node === 2).map(({ verb }) => verb), ['synced', 'crash'], 'a late report of a crash is no silence');
   },
 
   theGrid() {
     const now = { promised: '2.2', accepted: '2.2', applied: 1, decided: 1, tip: 2 };
     const directory = { ...now, promised: '1.3', accepted: '1.3', problems: [], blocks: [{ slot: 1, hash: 'a' }, { slot: 2, hash: 'c' }] };
-    const grid = gridOf([
+    const grid = buildGrid([
       { id: 1, up: false, now: { ...now, tip: 1 }, directory },
       { id: 2, up: true, now, undecided: [{ slot: 2, hash: 'b' }] },
       { id: 3, up: true, now: { ...now, decided: 2, base: 2 } },
@@ -199,8 +199,8 @@ const TESTS = {
     ], new Map([[1, { hash: 'a' }]]), 3);
     assert.deepStrictEqual(grid.rows.map(({ cells }) => cells.map(({ state, variant }) => state + (variant || '')).join(' ')),
       ['decided accepted1 empty', 'decided accepted empty', 'pruned unknown empty', 'unknown unknown unknown']);
-    assert.match(captionOf(grid, 2), /^Node 1's directory .* promised ballot 1.3 and accepted slot 2,/);
-    assert.match(captionOf(grid, 4), /the ledger is missing/);
+    assert.match(gridCaption(grid, 2), /^Node 1's directory .* promised ballot 1.3 and accepted slot 2,/);
+    assert.match(gridCaption(grid, 4), /the ledger is missing/);
   },
 
   /** The first request to each node times out, and node 2 answers only after node 1 is shown. */

@@ -7,27 +7,27 @@
 //   ["save"]          the data that Save puts into its file
 
 import readline from 'readline';
-import { labelOf } from './dom.js';
+import { blockLabel } from './dom.js';
 import { Recording } from './recording.js';
 import { stateAt } from './replay.js';
 import { Scene } from './scene.js';
-import { isRecorded, stepsOf } from './steps.js';
+import { buildSteps, isRecorded } from './steps.js';
 
 let cluster = null;
 
 function view({ recording, ids: known }, from = 0) {
-  const { steps, events, facts } = stepsOf(recording.ordered());
+  const { steps, events, catalog } = buildSteps(recording.ordered());
   const ids = [...new Set([...known, ...steps.map(({ node }) => node)])].filter((id) => id > 0);
   return steps.slice(from).map((step) => {
-    const scene = new Scene(stateAt(events, step === steps.at(-1) ? events.at(-1) : step), { ids, facts }, step);
-    const cellOf = ({ slot, state, block }) => [slot, { state, hash: block?.hash ?? null, label: block?.requests ? labelOf(block) : null,
+    const scene = new Scene(stateAt(events, step === steps.at(-1) ? events.at(-1) : step), { ids, catalog }, step);
+    const cellOf = ({ slot, state, block }) => [slot, { state, hash: block?.hash ?? null, label: block?.requests ? blockLabel(block) : null,
       unchanged: state === 'decided' && Boolean(block?.unchanged) }];
     return {
       sentence: step.sentence,
       ...scene.headline(),
       badges: Object.fromEntries(scene.ids.map((id) => [id, scene.badge(id).word])),
       cuts: scene.ids.flatMap((a) => scene.ids.filter((b) => b > a && scene.link(a, b) === 'cut').map((b) => [a, b])),
-      disks: Object.fromEntries(scene.grid(8).rows.map(({ id, facts: disk, cells }) => [id, {
+      disks: Object.fromEntries(scene.grid(8).rows.map(({ id, disk, cells }) => [id, {
         ballots: [disk?.promised, disk?.accepted].map((ballot) => ballot ?? (disk ? '–' : '?')), cells: Object.fromEntries(cells.map(cellOf)) }])),
     };
   });

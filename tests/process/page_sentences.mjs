@@ -2,10 +2,10 @@
 // of the page. What is true is worked out here a second time, from the faults and not from the reports.
 
 import assert from 'assert';
-import { axisOf, UNITS } from './axis.js';
-import { news } from './news.js';
-import { headline } from './sentences.js';
-import { assess, badgeOf } from './state.js';
+import { buildAxis, UNITS } from './axis.js';
+import { describeEvents } from './events.js';
+import { headline } from './describe.js';
+import { assess, nodeBadge } from './state.js';
 
 const START = { time: 1, incarnation: 'a', tip: 7, lost_chain: false, repaired: [] };
 const FAULTS = { holds: { hold_accepted: 'holds back each Accepted (release ends it)' }, paused: { pause: 'is paused (resume ends it)' } };
@@ -102,7 +102,7 @@ function check(world, words) {
   }
 }
 
-const told = (old, now, lastLeader = 1) => news(old, now, lastLeader).map(({ words, why }) => `${words} ${why}`.trim()).join('\n');
+const told = (old, now, lastLeader = 1) => describeEvents(old, now, lastLeader).map(({ words, why }) => `${words} ${why}`.trim()).join('\n');
 const said = (state) => `${headline(state).words} ${headline(state).reason}`;
 const OK = ['ok', 'ok', 'ok', 'ok', 'ok'];
 const ALL = ['ok', 'down', 'paused', 'forgot', 'full'];
@@ -121,7 +121,7 @@ const TESTS = {
         assert.strictEqual(headline(state).kind, flawless ? 'good' : refused ? 'bad' : 'busy', words);
         for (const node of state.nodes) {
           const well = world.is(node.id, 'ok') && world.leader > 0 && world.hears(node.id, world.leader);
-          assert.strictEqual(['good', 'leader'].includes(badgeOf(node, state).kind), well, words);
+          assert.strictEqual(['good', 'leader'].includes(nodeBadge(node, state).kind), well, words);
           if (!well && world.writes) {
             assert.match(words, new RegExp(`[Nn]odes? (\\d(, | and ))*${node.id}`), 'a node in trouble is named');
           }
@@ -207,11 +207,11 @@ const TESTS = {
   },
 
   axes() {
-    assert.deepStrictEqual(axisOf(0.0013, UNITS.time).ticks.map(([, label]) => label), ['0', '0.5', '1', '1.5']);
-    assert.strictEqual(axisOf(3 * 2 ** 20, UNITS.size).unit, 'MiB');
+    assert.deepStrictEqual(buildAxis(0.0013, UNITS.time).ticks.map(([, label]) => label), ['0', '0.5', '1', '1.5']);
+    assert.strictEqual(buildAxis(3 * 2 ** 20, UNITS.size).unit, 'MiB');
     for (const units of Object.values(UNITS)) {
       for (let most = 0; most < 1e12; most = most * 1.3 + 1e-5) {
-        const { top, ticks } = axisOf(most, units);
+        const { top, ticks } = buildAxis(most, units);
         assert.ok(top >= most * 0.999999 && (most === 0 || top <= 2.01 * most), `${most}`);
         assert.ok(ticks.length >= 3 && ticks.length <= 5 && new Set(ticks.map(([, label]) => label)).size === ticks.length, `${most}`);
       }

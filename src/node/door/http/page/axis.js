@@ -8,9 +8,9 @@ export const UNITS = {
 };
 
 /** For values up to `most`: the unit's name, the value at the top, and three to five ticks as [value, label]. */
-export function axisOf(most, units) {
-  const [unit, size] = units.filter(([, each], i) => i === 0 || each <= most).pop();
-  const highest = most > 0 ? most / size : 1;
+export function buildAxis(max, units) {
+  const [unit, size] = units.filter(([, each], i) => i === 0 || each <= max).pop();
+  const highest = max > 0 ? max / size : 1;
   const power = 10 ** Math.floor(Math.log10(highest / 4));
   const step = [1, 2, 5, 10].map((each) => each * power).find((each) => each * 4 >= highest);
   const steps = Math.max(Math.ceil(highest / step), 2);

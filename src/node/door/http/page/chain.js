@@ -1,6 +1,6 @@
 // The newest blocks as a row that grows, and one block in full.
 
-import { $, count, dateTime, expandable, h, nameOf, plural, put, short, shownKey } from './dom.js';
+import { $, blockName, expandable, formatCount, formatDateTime, formatKey, h, plural, setChildren, shortHash } from './dom.js';
 import { transactionLines } from './transaction.js';
 import { verify } from './verify.js';
 
@@ -52,10 +52,10 @@ export class Chain {
     const old = new Map([...row.children].map((item) => [item.dataset.key, item]));
     const items = slots.flatMap((slot, i) => {
       const gap = i > 0 && slots[i - 1] !== slot - 1;
-      return [...(gap ? [h('li', { class: 'gap' }, `${count(slot - slots[i - 1] - 1)} more`)] : []),
+      return [...(gap ? [h('li', { class: 'gap' }, `${formatCount(slot - slots[i - 1] - 1)} more`)] : []),
         old.get(keyOf(this.cluster.blocks.get(slot))) ?? this.card(this.cluster.blocks.get(slot), this.newest >= 0 && !many)];
     });
-    row.replaceChildren(...(slots[0] === base && base > 0 ? [h('li', { class: 'gap' }, `${count(base)} pruned`)] : []), ...items);
+    row.replaceChildren(...(slots[0] === base && base > 0 ? [h('li', { class: 'gap' }, `${formatCount(base)} pruned`)] : []), ...items);
     this.base = base;
     this.newest = tip.slot;
     this.key = keyOf(tip);
@@ -66,17 +66,17 @@ export class Chain {
 
   card(block, isNew) {
     const first = block.requests[0];
-    const what = nameOf(block);
-    const notes = [block.unchanged ? 'changed nothing' : first?.may_put && 'conditional', block.count > 1 && `and ${count(block.count - 1)} more`].filter(Boolean);
+    const what = blockName(block);
+    const notes = [block.unchanged ? 'changed nothing' : first?.may_put && 'conditional', block.count > 1 && `and ${formatCount(block.count - 1)} more`].filter(Boolean);
     return h('li', { 'data-slot': block.slot, 'data-key': keyOf(block), class: isNew ? 'new' : null },
       h('button', { onclick: () => this.open(block.slot), 'aria-label': `Block ${block.slot}: ${what}` },
-        h('b', {}, count(block.slot)),
-        h('time', {}, block.time ? dateTime(block.time / 1000) : 'the beginning'),
+        h('b', {}, formatCount(block.slot)),
+        h('time', {}, block.time ? formatDateTime(block.time / 1000) : 'the beginning'),
         h('span', { class: 'what' }, what),
         h('span', { class: 'quiet' }, notes.join(', ') || '\u00a0'),
         h('span', { class: 'hashes' },
-          h('code', { title: 'hash of the block before' }, block.slot ? short(block.prev_hash) : '–'),
-          h('code', { title: 'its own hash' }, short(block.hash)))));
+          h('code', { title: 'hash of the block before' }, block.slot ? shortHash(block.prev_hash) : '–'),
+          h('code', { title: 'its own hash' }, shortHash(block.hash)))));
   }
 
   /** White space is part of a key, but not of a slot or a hash. */
@@ -104,7 +104,7 @@ export class Chain {
     const isKey = await this.keys.open(wanted).then(() => true, () => false);
     try {
       await this.open(slot);
-      $('found').textContent = isKey ? `There is also a key ${shownKey(wanted)}: it is open under Keys.` : '';
+      $('found').textContent = isKey ? `There is also a key ${formatKey(wanted)}: it is open under Keys.` : '';
     } catch (error) {
       if (!isKey) {
         throw error;
@@ -131,7 +131,7 @@ export class Chain {
   async open(slot) {
     const { blocks } = await this.cluster.ask(`/chain?from=${slot}&to=${slot}`);
     if (blocks.length === 0) {
-      throw new Error(`There is no block ${count(slot)} yet.`);
+      throw new Error(`There is no block ${formatCount(slot)} yet.`);
     }
     this.show(blocks[0]);
   }
@@ -141,19 +141,19 @@ export class Chain {
     const row = (name, value) => [h('dt', {}, name), h('dd', {}, value)];
     const step = (to, label) => h('button', {
       class: 'quiet', disabled: to < 0 || to > this.newest, onclick: () => this.open(to).catch(() => {}) }, label);
-    put($('block'), 
-      h('div', { class: 'head' }, h('h2', { id: 'block-title' }, `Block ${count(block.slot)}`),
+    setChildren($('block'), 
+      h('div', { class: 'head' }, h('h2', { id: 'block-title' }, `Block ${formatCount(block.slot)}`),
         step(block.slot - 1, '← before'), step(block.slot + 1, 'after →'),
         h('button', { class: 'quiet', onclick: () => $('block').close(), 'aria-label': 'Close' }, '✕')),
       h('dl', {}, row('hash', h('code', {}, block.hash)), row('previous', h('code', {}, block.prev_hash)),
-        row('nonce', count(block.nonce)),
+        row('nonce', formatCount(block.nonce)),
         row('time', block.time ? new Date(block.time / 1000).toISOString().replace('T', ' ').replace('Z', ' UTC') : 'none')),
       h('button', { onclick: () => this.check(block, checks) }, 'Verify it in this browser'), checks,
       h('h3', {}, plural(block.requests.length, 'request')),
       block.unchanged && h('p', { class: 'quiet' },
         'This block changed nothing. That happens to the retry of an applied request, to a failed condition, and to the delete of a missing key.'),
       h('ol', { class: 'requests' }, block.requests.slice(0, SHOWN_REQUESTS).map((request) => this.request(request)),
-        block.requests.length > SHOWN_REQUESTS && h('li', { class: 'quiet' }, `and ${count(block.requests.length - SHOWN_REQUESTS)} more`)));
+        block.requests.length > SHOWN_REQUESTS && h('li', { class: 'quiet' }, `and ${formatCount(block.requests.length - SHOWN_REQUESTS)} more`)));
     if (!$('block').open) {
       $('block').showModal();
     }
@@ -161,14 +161,14 @@ export class Chain {
 
   request({ op, key, value, client, sequence, author, hidden }) {
     if (hidden) {
-      return h('li', {}, h('b', {}, 'hidden'), ' ', h('code', {}, short(hidden)), h('small', {}, 'your key has no access to it'));
+      return h('li', {}, h('b', {}, 'hidden'), ' ', h('code', {}, shortHash(hidden)), h('small', {}, 'your key has no access to it'));
     }
     const isBytes = typeof value === 'string' || value?.base64 !== undefined;
     const detail = value?.compare ? h('div', {}, expandable(value, SHOWN_TEXT, (txn, most) => transactionLines(txn, most).join('\n')))
       : value ? [' = ', expandable(isBytes ? value : JSON.stringify(value), SHOWN_TEXT)] : null;
     return h('li', {}, h('b', {}, op), ' ',
-      key && h('button', { class: 'key', onclick: () => { $('block').close(); this.keys.show(key); } }, shownKey(key)), detail,
-      h('small', {}, client === '0'.repeat(16) ? 'the cluster itself' : `${author ?? `client ${client}`}, request ${count(sequence)}`));
+      key && h('button', { class: 'key', onclick: () => { $('block').close(); this.keys.show(key); } }, formatKey(key)), detail,
+      h('small', {}, client === '0'.repeat(16) ? 'the cluster itself' : `${author ?? `client ${client}`}, request ${formatCount(sequence)}`));
   }
 
   /** Hashes again what the node has sent, and asks the others whether they have the same. */

@@ -1,7 +1,7 @@
 // Charts of the last minutes, from the metrics of all nodes.
 
-import { $, bytes, count, duration, h, put, svg } from './dom.js';
-import { UNITS, axisOf } from './axis.js';
+import { $, formatBytes, formatCount, formatDuration, h, setChildren, svg } from './dom.js';
+import { buildAxis, UNITS } from './axis.js';
 import { request } from './request.js';
 
 const EVERY_MS = 2000;
@@ -10,14 +10,14 @@ const SPAN_MS = MINUTES * 60_000;
 const [WIDTH, HEIGHT] = [280, 150];
 const PLOT = { left: 46, right: 266, top: 26, bottom: 128 };
 
-const rate = (value) => `${value >= 10 ? count(Math.round(value)) : value.toFixed(1)}/s`;
+const rate = (value) => `${value >= 10 ? formatCount(Math.round(value)) : value.toFixed(1)}/s`;
 const percentiles = (name) => [['median', (d) => d.quantile(name, 0.5)], ['99th percentile', (d) => d.quantile(name, 0.99)]];
 
 const CHARTS = [
   { title: 'Successful requests', units: UNITS.rate, format: rate, lines: [['writes', (d) => d.sum('cairn_requests_total{operation="write",result="ok"}') / d.seconds], ['reads', (d) => d.sum('cairn_requests_total{operation="read",result="ok"}') / d.seconds]] },
-  { title: 'Time of a write', units: UNITS.time, format: duration, lines: percentiles('cairn_request_seconds_bucket{operation="write",') },
-  { title: 'Time of a sync to disk', units: UNITS.time, format: duration, lines: percentiles('cairn_sync_seconds_bucket{') },
-  { title: 'Size of the largest node', units: UNITS.size, format: (size) => bytes(Math.round(size)), lines: [['on disk', (d) => d.largest('cairn_disk_used_bytes')], ['live data', (d) => d.largest('cairn_live_bytes')]] },
+  { title: 'Time of a write', units: UNITS.time, format: formatDuration, lines: percentiles('cairn_request_seconds_bucket{operation="write",') },
+  { title: 'Time of a sync to disk', units: UNITS.time, format: formatDuration, lines: percentiles('cairn_sync_seconds_bucket{') },
+  { title: 'Size of the largest node', units: UNITS.size, format: (size) => formatBytes(Math.round(size)), lines: [['on disk', (d) => d.largest('cairn_disk_used_bytes')], ['live data', (d) => d.largest('cairn_live_bytes')]] },
 ];
 
 /** The text of /metrics as a map from each sample's name to its value. */
@@ -113,7 +113,7 @@ export class Charts {
 
 function draw({ title, units, lines, points, plot }, now) {
   const { left, right, top, bottom } = PLOT;
-  const axis = axisOf(Math.max(0, ...points.flatMap(({ values }) => values).filter(Number.isFinite)), units);
+  const axis = buildAxis(Math.max(0, ...points.flatMap(({ values }) => values).filter(Number.isFinite)), units);
   const x = (ago) => (right - (ago / SPAN_MS) * (right - left)).toFixed(1);
   const y = (value) => (bottom - (value / axis.top) * (bottom - top)).toFixed(1);
   const line = (i) => points.map(({ time, values }, at) => {
@@ -123,7 +123,7 @@ function draw({ title, units, lines, points, plot }, now) {
     return !Number.isFinite(values[i]) ? '' : goesOn ? `L${place}` : `M${place}h.01`;  // seen even if nothing follows
   }).join('');
   plot.setAttribute('aria-label', `${title}, in ${axis.unit}, over the last ${MINUTES} minutes`);
-  put(plot,
+  setChildren(plot,
     svg('text', { class: 'unit', x: 0, y: 12 }, axis.unit),
     axis.ticks.map(([value, label]) => [
       svg('line', { class: value ? 'grid' : 'axis', x1: left - 4, x2: right, y1: y(value), y2: y(value) }),

@@ -3,25 +3,25 @@
 export const CLIENT = -1;
 
 /** Returns the events with those of the client between them. Each step of a write has its `id`, and its summary as `write`. */
-export function withClient(events, facts) {
-  const [open, sent, answered] = [new Map(events.map(({ node }) => [node, []])), new Set(), new Set()];
+export function addClientEvents(events, catalog) {
+  const [pendingByNode, sent, answered] = [new Map(events.map(({ node }) => [node, []])), new Set(), new Set()];
   const retried = new Set();  // "NODE ID" of the writes that a node's port repeats for its client
-  const about = (id) => ({ id, write: facts.requests.has(id) ? { requests: [facts.requests.get(id)] } : null });
+  const writeFields = (id) => ({ id, write: catalog.requests.has(id) ? { requests: [catalog.requests.get(id)] } : null });
   return events.flatMap((event) => {
     const { node, verb, id, time } = event;
-    const waiting = open.get(node);
+    const pending = pendingByNode.get(node);
     if (retried.has(`${node} ${id}`) && (verb === 'request' || (event.retried && event.awaited))) {
       return [];
     }
     if (verb === 'request') {
       const request = { id, write: event.request ? { requests: [event.request] } : null, node: CLIENT, verb: 'Request', to: node, time, isRetry: sent.has(id), arrival: event };
       sent.add(id);
-      waiting.push(id);
+      pending.push(id);
       return [request, Object.assign(event, { verb: 'received', sent: request })];
     }
     if (verb === 'reply') {
-      Object.assign(event, about(id), { verb: 'Reply', unchanged: facts.changedNothing(id, event.slot) });
-      waiting.splice(waiting.indexOf(id), Number(waiting.includes(id)));
+      Object.assign(event, writeFields(id), { verb: 'Reply', unchanged: catalog.changedNothing(id, event.slot) });
+      pending.splice(pending.indexOf(id), Number(pending.includes(id)));
       if (event.retried && event.awaited) {
         retried.add(`${node} ${id}`);
         return [event];
@@ -33,8 +33,8 @@ export function withClient(events, facts) {
       return [event, Object.assign(event, { to: CLIENT, arrival: { node: CLIENT, verb: 'received', time, sent: event } }).arrival];
     }
     // If events are missing, a reply may be among them.
-    const closed = ['crash', 'gap', 'omitted', 'silent', 'start'].includes(verb) ? new Set(waiting.splice(0)) : [];
+    const closed = ['crash', 'gap', 'omitted', 'silent', 'start'].includes(verb) ? new Set(pending.splice(0)) : [];
     return [event, ...[...closed].filter((each) => verb === 'crash' && !answered.has(each))
-      .map((each) => ({ ...about(each), node: CLIENT, verb: 'NoAck', time, cause: event }))];
+      .map((each) => ({ ...writeFields(each), node: CLIENT, verb: 'NoAck', time, cause: event }))];
   });
 }

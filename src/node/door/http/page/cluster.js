@@ -2,11 +2,11 @@
 // one dies, the others go on telling.
 
 import { Recording } from './recording.js';
-import { eventsOf } from './relay.js';
+import { readEvents } from './relay.js';
 import { answer, call, request } from './request.js';
-import { captionOf, gridOf, summaryOf } from './rows.js';
-import { headline } from './sentences.js';
-import { assess, badgeOf, linkName } from './state.js';
+import { buildGrid, gridCaption, summarizeStoredBlock } from './grid.js';
+import { headline } from './describe.js';
+import { assess, linkName, nodeBadge } from './state.js';
 import { isRecorded } from './steps.js';
 
 const SILENT_MS = 1600;
@@ -111,9 +111,9 @@ export class Cluster extends EventTarget {
       .catch(({ error, message }) => (error === 'usage' ? { problems: [message] } : null));
     node.directory = heard === node.heard ? directory : null;
     if (node.directory?.blocks) {
-      node.directory.blocks = node.directory.blocks.map(summaryOf);
+      node.directory.blocks = node.directory.blocks.map(summarizeStoredBlock);
       if (node.directory.ok) {
-        this.recording.takeDirectory(node.id, node.directory);
+        this.recording.addDirectory(node.id, node.directory);
       }
     }
     // Each read starts a process, so a slow read is repeated rarely.
@@ -149,7 +149,7 @@ export class Cluster extends EventTarget {
     } catch (error) {
       node.stream?.abort();
       Object.assign(node, { up: false, failed: true, slow: isTimeout(error) });
-      this.recording.lose(node.id);
+      this.recording.markSilent(node.id);
       this.readDirectory(node);
       node.url = node.urls[(node.urls.indexOf(node.url) + 1) % node.urls.length] ?? node.url;
       this.change();
@@ -164,14 +164,14 @@ export class Cluster extends EventTarget {
     try {
       const reply = await request(`${node.url}/events`, { signal: stream.signal });
       node.refuses = !reply.ok;
-      for await (const event of eventsOf(reply)) {
+      for await (const event of readEvents(reply)) {
         node.streamed = Date.now();
         this.hear(node, event);
       }
     } catch {
       // The next poll shows whether the node is down.
     }
-    this.recording.noteAlive(node.id);
+    this.recording.markAlive(node.id);
     if (node.refuses && node.up) {
       this.recording.add(node.id, { verb: 'gap', time: this.recording.latest });
     }
@@ -188,7 +188,7 @@ export class Cluster extends EventTarget {
   }
 
   hear(node, event) {
-    this.recording.take(node.id, event.node.start, [...event.earlier ?? [], ...event.trace]);
+    this.recording.ingest(node.id, event.node.start, [...event.earlier ?? [], ...event.trace]);
     if (!event.node.reachable) {
       return;
     }
@@ -262,12 +262,12 @@ export class Cluster extends EventTarget {
 
   // The headline, the ring and the grid of disks call these five, here or on a scene (scene.js).
   headline() { return headline(this.state); }
-  grid(width) { return gridOf(this.all, this.blocks, width); }
-  caption(grid, selected) { return captionOf(grid, selected); }
+  grid(width) { return buildGrid(this.all, this.blocks, width); }
+  caption(grid, selected) { return gridCaption(grid, selected); }
   /** 'up', 'cut' or 'silent'. */
   link(a, b) { return this.state.links.get(linkName(a, b)) ?? 'silent'; }
   badge(id) {
-    return this.known ? badgeOf(this.state.nodes.find((node) => node.id === id) ?? {}, this.state) : { word: 'connecting', kind: 'away' };
+    return this.known ? nodeBadge(this.state.nodes.find((node) => node.id === id) ?? {}, this.state) : { word: 'connecting', kind: 'away' };
   }
 
   /** Asks a node, as `call` in request.js does. */

@@ -1,15 +1,15 @@
 // One key with its history, to be changed or deleted; or the form for a new key.
 
-import { bytes, count, dateTime, encoded, expandable, h, plural, put, shownKey, toBytes } from './dom.js';
-import { lineEndsOf, stored } from './lines.js';
+import { expandable, formatBytes, formatCount, formatDateTime, formatKey, h, percentEncode, plural, setChildren, toBytes } from './dom.js';
+import { detectLineEnds, restoreLineEnds } from './lines.js';
 import { proofButton, receiptButton } from './receipt.js';
-import { CONDITION_FAILED, putWithCare } from './write.js';
+import { CONDITION_FAILED, putWithConfirmation } from './write.js';
 
-const SHOWN_KEY = 300;
-const SHOWN_VALUE = 4000;
+const MAX_KEY_LENGTH = 300;
+const MAX_VALUE_LENGTH = 4000;
 /** New versions push old ones out of a list of this length. */
-const KEPT_VERSIONS = 1000;
-const MIXED = 'has line ends that this page would change, because they are not all LF or all CR LF: write it with cairn put.';
+const MAX_VERSIONS = 1000;
+const MIXED_LINE_ENDS = 'has line ends that this page would change, because they are not all LF or all CR LF: write it with cairn put.';
 
 export class Editor {
   /** `page` is a reply of /history. */
@@ -18,41 +18,41 @@ export class Editor {
     this.versions = [];  // newest first, each with its list item
     this.older = 0;  // the revision at which the history continues; 0: it is complete
     this.base = null;  // the version that the form was filled from, which is the condition of a write
-    this.said = h('p', { class: 'quiet', role: 'status' });
+    this.status = h('p', { class: 'quiet', role: 'status' });
     this.name = h('input', { id: 'key-name', required: true, autocomplete: 'off', spellcheck: 'false' });
     this.crlf = h('input', { type: 'checkbox', id: 'key-crlf' });
-    this.value = h('textarea', { id: 'key-value', rows: 3, spellcheck: 'false', onpaste: (event) => paste(event, this.crlf, this.said) });
+    this.value = h('textarea', { id: 'key-value', rows: 3, spellcheck: 'false', onpaste: (event) => onPaste(event, this.crlf, this.status) });
     this.fields = h('div', {}, h('label', { for: 'key-value' }, 'Value'), this.value, h('label', {}, this.crlf, ' Lines end with CR LF'));
     this.put = h('button', {}, 'Put');
     this.delete = h('button', { type: 'button', class: 'quiet', onclick: () => this.send('del') }, 'Delete');
     this.more = h('button', { class: 'quiet older', onclick: () => this.load(this.older) }, 'Older versions');
-    [this.remark, this.proof, this.title, this.list, this.problem] = [['p', 'quiet'], ['div', 'present'], ['h3'], ['ol', 'line'], ['p', 'quiet']]
+    [this.remark, this.proof, this.title, this.list, this.error] = [['p', 'quiet'], ['div', 'present'], ['h3'], ['ol', 'line'], ['p', 'quiet']]
       .map(([tag, name]) => h(tag, { class: name }));
     this.elements = [
-      h('h3', {}, key === undefined ? 'New key' : expandable(key, SHOWN_KEY, shownKey)),
+      h('h3', {}, key === undefined ? 'New key' : expandable(key, MAX_KEY_LENGTH, formatKey)),
       h('form', { onsubmit: (event) => { event.preventDefault(); this.send('put', this.draft); } },
         key === undefined && [h('label', { for: 'key-name' }, 'Key'), this.name], this.fields, this.remark,
         h('div', { class: 'row' }, this.put, this.delete,
-          key !== undefined && h('button', { type: 'button', class: 'quiet', onclick: () => keys.edit() }, 'Close')), this.said),
-      key !== undefined && [this.proof, this.title, this.list, this.problem, this.more]];
+          key !== undefined && h('button', { type: 'button', class: 'quiet', onclick: () => keys.edit() }, 'Close')), this.status),
+      key !== undefined && [this.proof, this.title, this.list, this.error, this.more]];
     this.show(page.entries, page.revision);
   }
 
-  get draft() { return stored(this.value.value, this.crlf.checked); }
+  get draft() { return restoreLineEnds(this.value.value, this.crlf.checked); }
 
   /** Reads the newest versions, or those from revision `below` down. Reads run in turn, so the history only advances. */
   load(below = 0) {
     this.loaded = Promise.resolve(this.loaded).then(async () => {
       if (this.key !== undefined && (below === 0 || below === this.older)) {
-        const { entries, revision } = await this.cluster.ask(`/history?key=${encoded(this.key)}&below=${below}`);
+        const { entries, revision } = await this.cluster.ask(`/history?key=${percentEncode(this.key)}&below=${below}`);
         const at = this.versions.findIndex((each) => each.revision === revision);
         const all = below ? [...this.versions, ...entries] : [...entries, ...(at < 0 ? [] : this.versions.slice(at))];
-        const [dropped] = below ? [] : all.splice(Math.max(this.versions.length, KEPT_VERSIONS));
+        const [dropped] = below ? [] : all.splice(Math.max(this.versions.length, MAX_VERSIONS));
         this.show(all, dropped?.revision ?? (at < 0 ? revision : this.older));
       }
     }).then(() => '', (error) => error.message).then((message) => {
       this.failed = message !== '' && below === 0;
-      this.problem.textContent = message;
+      this.error.textContent = message;
     });
     return this.loaded;
   }
@@ -65,74 +65,74 @@ export class Editor {
     this.more.hidden = older === 0;
     this.title.textContent = `${older ? 'The newest ' : ''}${plural(entries.length, 'version')}`;
     if (isChanged || entries.length !== items.size) {
-      put(this.list, this.versions.map(({ item }) => item));
+      setChildren(this.list, this.versions.map(({ item }) => item));
     }
     if (isChanged) {
-      put(this.proof, this.key !== undefined && proofButton(this.cluster, this.key, this.present.revision > 0));
+      setChildren(this.proof, this.key !== undefined && proofButton(this.cluster, this.key, this.latest.revision > 0));
       this.fill();
     }
   }
 
   /** The newest version. An absent key has revision 0. */
-  get present() { return this.versions[0]?.deleted === false ? this.versions[0] : { revision: 0, value: '' }; }
+  get latest() { return this.versions[0]?.deleted === false ? this.versions[0] : { revision: 0, value: '' }; }
 
   /** Fills the form from the newest version, unless that would discard what the user has typed. */
   fill() {
-    const { revision, value } = this.present;
+    const { revision, value } = this.latest;
     this.delete.hidden = revision === 0;
     if (this.base && !this.fields.hidden && this.draft !== this.base.value && this.draft !== value) {
       this.remark.textContent = 'The key has changed since you began to edit it.';
       return;
     }
-    const ends = typeof value === 'string' ? lineEndsOf(value) : 'none';
-    this.base = this.present;
+    const ends = typeof value === 'string' ? detectLineEnds(value) : 'none';
+    this.base = this.latest;
     this.fields.hidden = this.put.hidden = ends === 'none' || ends === 'mixed';
     this.value.value = this.fields.hidden ? '' : value;
     this.crlf.checked = ends === 'crlf';
-    this.remark.textContent = { none: `Its value is not text: ${bytes(toBytes(value).length)}.`, mixed: `Its value ${MIXED}` }[ends] ?? '';
+    this.remark.textContent = { none: `Its value is not text: ${formatBytes(toBytes(value).length)}.`, mixed: `Its value ${MIXED_LINE_ENDS}` }[ends] ?? '';
   }
 
   item({ time, deleted, value, slot, revision }) {
-    return h('li', {}, h('time', {}, time ? dateTime(time / 1000) : 'unknown'),
-      h('span', {}, deleted ? h('i', {}, 'deleted') : expandable(value, SHOWN_VALUE),
-        h('small', {}, `block ${count(slot)}, revision ${revision}`), receiptButton(this.cluster, this.key, revision)));
+    return h('li', {}, h('time', {}, time ? formatDateTime(time / 1000) : 'unknown'),
+      h('span', {}, deleted ? h('i', {}, 'deleted') : expandable(value, MAX_VALUE_LENGTH),
+        h('small', {}, `block ${formatCount(slot)}, revision ${revision}`), receiptButton(this.cluster, this.key, revision)));
   }
 
   async send(operation, body) {
     const { keys, cluster, key } = this;
     const target = key ?? this.name.value;
     this.put.disabled = this.delete.disabled = true;
-    this.said.textContent = 'Writing …';
+    this.status.textContent = 'Writing …';
     try {
-      const done = await (key === undefined ? putWithCare(cluster, target, body)
-        : cluster.ask(`/${operation}?key=${encoded(key)}&revision=${this.base.revision}`, { method: 'POST', body }));
+      const reply = await (key === undefined ? putWithConfirmation(cluster, target, body)
+        : cluster.ask(`/${operation}?key=${percentEncode(key)}&revision=${this.base.revision}`, { method: 'POST', body }));
       // The write is decided, even if this read fails.
-      const page = done && await cluster.ask(`/history?key=${encoded(target)}`).catch(() => undefined);
-      if (done && keys.editor === this) {
+      const page = reply && await cluster.ask(`/history?key=${percentEncode(target)}`).catch(() => undefined);
+      if (reply && keys.editor === this) {
         keys.edit(target, page);
-        keys.editor.said.textContent = `Decided in block ${count(done.slot)}.`;
+        keys.editor.status.textContent = `Decided in block ${formatCount(reply.slot)}.`;
         keys.load();
       }
-      this.said.textContent = done ? '' : 'The key keeps its value.';
+      this.status.textContent = reply ? '' : 'The key keeps its value.';
     } catch (error) {
       if (error.status === CONDITION_FAILED) {
         await this.load();
-        this.base = this.present;  // The user now sees this version, so another write may replace it.
+        this.base = this.latest;  // The user now sees this version, so another write may replace it.
       }
-      this.said.textContent = error.message;
+      this.status.textContent = error.message;
     }
     this.put.disabled = this.delete.disabled = false;
   }
 }
 
 /** Pasted lines keep their ends, unless they join lines that are there. */
-function paste(event, crlf, said) {
+function onPaste(event, crlf, status) {
   const text = event.clipboardData.getData('text/plain');
-  const ends = lineEndsOf(text);
+  const ends = detectLineEnds(text);
   const { value, selectionStart, selectionEnd } = event.target;
   if (ends === 'mixed') {
     event.preventDefault();
-    said.textContent = `The pasted text ${MIXED}`;
+    status.textContent = `The pasted text ${MIXED_LINE_ENDS}`;
   } else if (text.includes('\n') && !(value.slice(0, selectionStart) + value.slice(selectionEnd)).includes('\n')) {
     crlf.checked = ends === 'crlf';
   }

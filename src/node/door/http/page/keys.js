@@ -1,6 +1,6 @@
 // The list of keys by prefix, and beside it the open key (editor.js).
 
-import { $, count, encoded, h, put, shown, shownKey } from './dom.js';
+import { $, formatCount, formatKey, formatValue, h, percentEncode, setChildren } from './dom.js';
 import { Editor } from './editor.js';
 
 export class Keys {
@@ -51,8 +51,8 @@ export class Keys {
       const rows = [];
       let next;
       for (let page = 0; page < this.pages && next !== null; page += 1) {
-        const start = next === undefined ? '' : `&from=${encoded(next)}`;
-        const reply = await this.cluster.ask(`/keys?prefix=${encoded(this.prefix)}${start}`);
+        const start = next === undefined ? '' : `&from=${percentEncode(next)}`;
+        const reply = await this.cluster.ask(`/keys?prefix=${percentEncode(this.prefix)}${start}`);
         if (asked !== this.asked) {
           return;  // A newer request has replaced this one.
         }
@@ -77,15 +77,15 @@ export class Keys {
 
   row({ key, value, version }) {
     return h('tr', {},
-      h('td', {}, h('button', { class: 'key', onclick: () => this.show(key) }, shownKey(key))),
-      h('td', { class: 'value' }, shown(value)), h('td', { class: 'number' }, count(version)));
+      h('td', {}, h('button', { class: 'key', onclick: () => this.show(key) }, formatKey(key))),
+      h('td', { class: 'value' }, formatValue(value)), h('td', { class: 'number' }, formatCount(version)));
   }
 
   async open(key) {
     const opened = (this.opened = {});
-    const page = await this.cluster.ask(`/history?key=${encoded(key)}`);
+    const page = await this.cluster.ask(`/history?key=${percentEncode(key)}`);
     if (page.entries.length === 0) {
-      throw new Error(`The cluster has no version of the key ${shownKey(key)}.`);
+      throw new Error(`The cluster has no version of the key ${formatKey(key)}.`);
     }
     if (opened === this.opened) {
       this.edit(key, page);
@@ -101,6 +101,6 @@ export class Keys {
   /** Without a key, shows the form for a new one. */
   edit(key, page) {
     this.editor = new Editor(this, key, page);
-    put(this.detail, this.editor.elements);
+    setChildren(this.detail, this.editor.elements);
   }
 }

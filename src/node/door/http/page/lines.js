@@ -1,7 +1,7 @@
 // Line ends. A text box turns each CR LF and each CR into LF, so the page has to put them back.
 
 /** 'lf', 'crlf', or 'mixed' for a text whose line ends a text box can't keep. */
-export function lineEndsOf(text) {
+export function detectLineEnds(text) {
   if (!text.includes('\r')) {
     return 'lf';
   }
@@ -9,4 +9,4 @@ export function lineEndsOf(text) {
 }
 
 /** What to store for the text of a box. */
-export const stored = (text, crlf) => (crlf ? text.replace(/\n/g, '\r\n') : text);
+export const restoreLineEnds = (text, crlf) => (crlf ? text.replace(/\n/g, '\r\n') : text);

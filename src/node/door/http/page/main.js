@@ -6,7 +6,7 @@ import { Story } from './story.js';
 import { Ring } from './ring.js';
 import { Disks } from './disks.js';
 import { showHeadline } from './headline.js';
-import { offerSaving } from './save.js';
+import { initSaveButton } from './save.js';
 import { Timeline } from './timeline.js';
 import { Members } from './members.js';
 import { NodePanel } from './node.js';
@@ -92,7 +92,7 @@ await cluster.begin();
 $('name').textContent = cluster.name;
 ring.toggle = cluster.allowFaults && toggleLink;
 ring.hint();
-offerSaving(cluster);
+initSaveButton(cluster);
 setInterval(() => document.hidden || timeline.refresh(), REDRAW_MS);
 new Charts(cluster);
 for (let known = false; !known;) {

@@ -1,8 +1,8 @@
 // The button that adds a node, and what the last change of the members has said.
 
-import { $, h, put } from './dom.js';
+import { $, h, setChildren } from './dom.js';
 
-const MOST_NODES = 9;
+const MAX_NODES = 9;
 
 export class Members {
   constructor(cluster) {
@@ -10,30 +10,30 @@ export class Members {
     this.busy = false;
     this.button = h('button', { class: 'quiet', 'data-does': 'Add a node', onclick: () => this.change('/add') }, 'Add a node');
     this.command = h('code');
-    this.said = h('p', { class: 'quiet', role: 'status' });
-    put($('members'), h('p', {}, this.button, ' ', this.command), this.said);
+    this.status = h('p', { class: 'quiet', role: 'status' });
+    setChildren($('members'), h('p', {}, this.button, ' ', this.command), this.status);
   }
 
   update() {
     const { dev, members } = this.cluster;
-    let free = 1;
-    while (members.some((node) => node.id === free)) {
-      free += 1;
+    let freeId = 1;
+    while (members.some((node) => node.id === freeId)) {
+      freeId += 1;
     }
     this.button.hidden = !dev;
-    this.button.disabled = this.busy || free > MOST_NODES;
-    this.command.textContent = free > MOST_NODES || !dev ? '' : `cairn dev add ${free}`;
+    this.button.disabled = this.busy || freeId > MAX_NODES;
+    this.command.textContent = freeId > MAX_NODES || !dev ? '' : `cairn dev add ${freeId}`;
   }
 
   /** `cairn dev` answers when the change is done. */
   async change(path) {
     this.busy = true;
-    this.said.textContent = '';
+    this.status.textContent = '';
     this.update();
     try {
-      this.said.textContent = (await this.cluster.askDev(path)).message;
+      this.status.textContent = (await this.cluster.askDev(path)).message;
     } catch (error) {
-      this.said.textContent = error.message;
+      this.status.textContent = error.message;
     }
     this.busy = false;
     this.update();

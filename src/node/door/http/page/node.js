@@ -1,6 +1,6 @@
 // One node: what it says of itself, how it came back, and what can be done to it.
 
-import { $, bytes, capital, clock, count, h, plural, put } from './dom.js';
+import { $, capitalize, formatBytes, formatCount, formatTime, h, plural, setChildren } from './dom.js';
 
 const LINES = 14;
 
@@ -51,7 +51,7 @@ export class NodePanel {
       return false;
     }
     this.drawn[name] = key;
-    put($(name), make());
+    setChildren($(name), make());
     return true;
   }
 
@@ -62,7 +62,7 @@ export class NodePanel {
     const waits = (this.cluster.leader?.now ?? this.cluster.table)?.waits;
     const why = waits ? ` The cluster waits for ${waits}.` : '';
     return leaves ? `It is removed, and must keep running until that change is done.${why}`
-      : removed ? `It was removed at block ${count(removed)}, counts in no majority, and may be switched off.`
+      : removed ? `It was removed at block ${formatCount(removed)}, counts in no majority, and may be switched off.`
         : !role ? 'It is not a member.'
           : { joining: `It gets its vote when it has caught up.${why}`, learner: 'It gets all blocks and serves clients, and counts in no majority.' }[role];
   }
@@ -75,21 +75,21 @@ export class NodePanel {
     }
     const row = (name, value, why) => [h('dt', { title: why }, name), h('dd', {}, value)];
     return h('div', {},
-      h('p', {}, up ? `${capital(now.words)}.` : `It was last heard at ${clock(heard)}.`),
+      h('p', {}, up ? `${capitalize(now.words)}.` : `It was last heard at ${formatTime(heard)}.`),
       standing,
       h('dl', {},
         node.role && row('role', node.role, 'Only voters count in a majority: cairn member list'),
-        row('newest block', count(now.tip), 'The newest block of its log, decided or not'),
-        row('decided', count(now.decided), 'The newest block that it knows as decided by a majority'),
-        row('applied', count(now.applied), 'The newest block that it has applied to its keys and values'),
+        row('newest block', formatCount(now.tip), 'The newest block of its log, decided or not'),
+        row('decided', formatCount(now.decided), 'The newest block that it knows as decided by a majority'),
+        row('applied', formatCount(now.applied), 'The newest block that it has applied to its keys and values'),
         row('ballot', now.ballot ?? 'none', 'Round and node of the election that its leader has won'),
         row('version', versionOf(now), 'The cluster version: which rules apply, and which programs can run the cluster'),
         row('hash', h('code', {}, now.tip_hash.slice(0, 12)), 'Equal hashes mean equal chains'),
         now.retain && row('keeps', policyOf(now), 'Which blocks the cluster keeps: cairn retain'),
-        now.base > 0 && row('base', `${count(now.base)} (${bytes(now.base_bytes ?? 0)})`, 'The checkpoint that replaces all blocks below it, which are pruned'),
-        now.pending_checkpoint && row('next base', count(now.pending_checkpoint.slot), 'The checkpoint that becomes the base when a majority has it and the policy allows it'),
-        now.disk && row('on disk', bytes(now.disk.total), partsOf(now.disk)),
-        now.disk && row('live data', bytes(now.live_bytes), 'The size of its current keys and values')),
+        now.base > 0 && row('base', `${formatCount(now.base)} (${formatBytes(now.base_bytes ?? 0)})`, 'The checkpoint that replaces all blocks below it, which are pruned'),
+        now.pending_checkpoint && row('next base', formatCount(now.pending_checkpoint.slot), 'The checkpoint that becomes the base when a majority has it and the policy allows it'),
+        now.disk && row('on disk', formatBytes(now.disk.total), partsOf(now.disk)),
+        now.disk && row('live data', formatBytes(now.live_bytes), 'The size of its current keys and values')),
       now.prune_waits && h('p', { class: 'quiet' }, `Pruning waits for ${now.prune_waits}.`),
       [...now.notes, ...now.differences ?? []].map((note) => h('p', { class: 'quiet' }, `${note}.`)));
   }
@@ -107,7 +107,7 @@ export class NodePanel {
     const loses = up && has('crash_after') && has('delay');
     const both = (first, second, isCrash) => async () => await fault(first)() && fault(second, isCrash)();
     const crash = (when) => up && (has(`crash_${when}`) && !loses ? ['Cancel the crash', `cairn fault crash ${id} off`, fault('crashOff')]
-      : [`Crash ${when} sync`, `cairn fault crash ${id} ${when}`, fault(`crash${capital(when)}`, true)]);
+      : [`Crash ${when} sync`, `cairn fault crash ${id} ${when}`, fault(`crash${capitalize(when)}`, true)]);
     const common = [
       !up && ['Start it', `cairn ${this.cluster.dev ? 'dev start' : 'server'} ${id}`, this.cluster.dev && dev('start')],
       up && ['Kill it', `cairn fault failProcess ${id}`, fault('failProcess')],
@@ -153,7 +153,7 @@ export class NodePanel {
       log.length === 0 ? h('p', { class: 'quiet' }, 'This page has received no line of its log.')
         : h('ol', { class: 'line' }, log.length > LINES && h('li', { class: 'quiet' }, plural(dropped + log.length - LINES, 'earlier line')),
           last.map((line) => h('li', { class: line.level },
-            h('time', { title: clock(line.time / 1000) }, since(line.time - began)), h('span', {}, line.text)))));
+            h('time', { title: formatTime(line.time / 1000) }, since(line.time - began)), h('span', {}, line.text)))));
   }
 }
 
@@ -168,7 +168,7 @@ function policyOf({ retain, retain_seconds: seconds, drop_hashes: dropsHashes })
   return dropsHashes ? `${words}; no hashes of pruned blocks` : words;
 }
 
-const partsOf = ({ total, ...parts }) => Object.entries(parts).map(([name, size]) => `${name} ${bytes(size)}`).join(', ');
+const partsOf = ({ total, ...parts }) => Object.entries(parts).map(([name, size]) => `${name} ${formatBytes(size)}`).join(', ');
 
 /** "+0.03 s", "+2 min". */
 function since(micros) {

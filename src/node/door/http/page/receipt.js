@@ -1,6 +1,6 @@
 // Fetches the receipt of a version or the proof of a key, verifies it in the browser, and offers it as a file.
 
-import { encoded, h, put } from './dom.js';
+import { h, percentEncode, setChildren } from './dom.js';
 
 /** The page trusts its own cluster, so it accepts each recovery that the proof names. */
 async function verifyWithRecoveries(verify, file, clusterKey) {
@@ -16,7 +16,7 @@ async function verifyWithRecoveries(verify, file, clusterKey) {
   }
 }
 
-async function verdictOn(file, clusterKey) {
+async function renderVerdict(file, clusterKey) {
   const { describe, verify } = await import('./verify.mjs');  // Most visitors never need it.
   try {
     const { proven, recoveries } = await verifyWithRecoveries(verify, file, clusterKey);
@@ -31,21 +31,21 @@ async function verdictOn(file, clusterKey) {
 function fetchButton(cluster, label, path, file) {
   const result = h('div', { class: 'receipt', role: 'status' });
   async function onclick() {
-    put(result, 'The nodes are signing …');
+    setChildren(result, 'The nodes are signing …');
     try {
       const proof = await cluster.ask(path, { isFile: true });
       const { cluster_key: clusterKey } = await cluster.ask('/status');
       const link = h('a', { href: URL.createObjectURL(proof), download: `${file}.tlog-proof` }, 'Save the file');
-      put(result, link, await verdictOn(await proof.arrayBuffer(), clusterKey));
+      setChildren(result, link, await renderVerdict(await proof.arrayBuffer(), clusterKey));
     } catch (error) {
-      put(result, error.message);
+      setChildren(result, error.message);
     }
   }
   return [h('button', { type: 'button', class: 'key prove', onclick }, label), result];
 }
 
 export const receiptButton = (cluster, key, revision) => fetchButton(cluster, 'Receipt',
-  `/receipt?key=${encoded(key)}&revision=${revision}`, `revision-${revision}`);
+  `/receipt?key=${percentEncode(key)}&revision=${revision}`, `revision-${revision}`);
 
 export const proofButton = (cluster, key, exists) => fetchButton(cluster,
-  exists ? 'Prove the present value' : 'Prove that the key is absent', `/proof?key=${encoded(key)}`, 'entries');
+  exists ? 'Prove the present value' : 'Prove that the key is absent', `/proof?key=${percentEncode(key)}`, 'entries');

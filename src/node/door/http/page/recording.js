@@ -1,17 +1,17 @@
 // Keeps the trace events of all nodes, notes where some are missing, and puts them in causal order. Pure.
 
-const KEPT = 10000;
+const MAX_EVENTS = 10000;
 /** A full recording keeps this many events before and after a fault or an election for as long as it can. */
-const CONTEXT = 150;
-const NOTABLE = ['crash', 'silent', 'start', 'Prepare', 'AcceptSync'];
+const CONTEXT_EVENTS = 150;
+const NOTABLE_EVENTS = ['crash', 'silent', 'start', 'Prepare', 'AcceptSync'];
 /** A node's state follows from the last event of each of these kinds. */
-const STATEFUL = ['state', 'synced', 'decided', 'start', 'crash', 'silent', 'gap', 'directory'];
+const STATE_EVENTS = ['state', 'synced', 'decided', 'start', 'crash', 'silent', 'gap', 'directory'];
 /** A node that goes on within this time was only slow. */
 const STALL_US = 3e6;
 
 export class Recording {
   /** Only events for which `isWanted` holds are kept, and at most `limit` of them. */
-  constructor(isWanted, limit = KEPT) {
+  constructor(isWanted, limit = MAX_EVENTS) {
     Object.assign(this, { isWanted, limit, lanes: new Map(), added: 0, size: 0, latest: 0 });
   }
 
@@ -20,10 +20,10 @@ export class Recording {
   }
 
   /** Takes the `start` of a node's status, and events of its stream. Events may be repeated. */
-  take(node, start, events) {
+  ingest(node, start, events) {
     const lane = this.lane(node);
     if (start && start.time !== lane.started) {
-      this.lose(node, start.time - 1);
+      this.markSilent(node, start.time - 1);
       Object.assign(lane, { started: start.time, number: 0 });
       this.add(node, { ...start, verb: 'start' });
     }
@@ -34,24 +34,24 @@ export class Recording {
       lane.number = number;
       this.add(node, { ...event, text: undefined });
     }
-    this.noteAlive(node);
+    this.markAlive(node);
   }
 
   /** Notes that the node has run until now. If it is lost next, its silence is placed here. */
-  noteAlive(node) {
+  markAlive(node) {
     this.latest += 1;
     this.lane(node).alive = this.latest;
   }
 
   /** Notes that the node no longer answers, unless it has reported its crash. */
-  lose(node, before = Infinity) {
+  markSilent(node, before = Infinity) {
     if (!this.lane(node).ended) {
       this.add(node, { verb: 'silent', time: Math.min(this.lane(node).alive, before) });
     }
   }
 
   /** Takes what the data directory of a stopped node holds, without keys and values. */
-  takeDirectory(node, { promised, accepted, tip, decided, blocks }) {
+  addDirectory(node, { promised, accepted, tip, decided, blocks }) {
     const last = this.lane(node).events.at(-1);
     if (this.lane(node).ended && last?.verb !== 'directory') {
       this.add(node, { verb: 'directory', time: last?.time ?? 0, promised, accepted, tip, decided, blocks: blocks.map(({ slot, hash }) => ({ slot, hash })) });
@@ -78,18 +78,18 @@ export class Recording {
   omitQuarter() {
     const all = this.all().sort((a, b) => a.time - b.time);
     const isNear = new Uint8Array(all.length).fill(1, -all.length / 4);
-    all.forEach(({ verb, disk, isDropped }, i) => !isDropped && (NOTABLE.includes(verb) || (verb === 'state' && !disk))
-      && isNear.fill(1, Math.max(i - CONTEXT, 0), i + CONTEXT));
+    all.forEach(({ verb, disk, isDropped }, i) => !isDropped && (NOTABLE_EVENTS.includes(verb) || (verb === 'state' && !disk))
+      && isNear.fill(1, Math.max(i - CONTEXT_EVENTS, 0), i + CONTEXT_EVENTS));
     const dropped = new Set([...new Set([...all.filter((_, i) => !isNear[i]), ...all])].slice(0, all.length / 4));
     for (const [node, lane] of this.lanes) {
-      let remains = [];
+      let stateEvents = [];
       lane.events = lane.events.flatMap((event, i, events) => {
         if (!dropped.has(event)) {
-          remains = [];
+          stateEvents = [];
           return [event];
         }
-        remains = STATEFUL.includes(event.verb) ? [...remains.filter(({ verb }) => verb !== event.verb), { ...event, isDropped: true }] : remains;
-        return dropped.has(events[i + 1]) ? [] : [...remains, { verb: 'omitted', node, time: event.time }];
+        stateEvents = STATE_EVENTS.includes(event.verb) ? [...stateEvents.filter(({ verb }) => verb !== event.verb), { ...event, isDropped: true }] : stateEvents;
+        return dropped.has(events[i + 1]) ? [] : [...stateEvents, { verb: 'omitted', node, time: event.time }];
       });
     }
     this.size = this.all().length;
@@ -112,7 +112,7 @@ export class Recording {
   /** Returns copies of all events. A message comes before its arrival even if the nodes' clocks differ. */
   ordered() {
     const queues = [...this.lanes.values()].map(({ events }) => events.flatMap((event, i) => expand({ ...event }, events[i + 1])));
-    pair(queues.flat());
+    pairMessages(queues.flat());
     const done = new Set();
     for (let open = byFirstEvent(queues); open.length > 0; open = byFirstEvent(open)) {
       done.add((open.find(([{ sent }]) => !sent || done.has(sent)) ?? open[0]).shift());
@@ -128,14 +128,14 @@ function expand(event, next) {
     Object.assign(event, { blocks, role });
     return event.replayed > 0 ? [event, { ...event, verb: 'replay' }] : [event];
   }
-  const goesOn = next && !['start', 'directory', 'omitted'].includes(next.verb) && next.time - event.time < STALL_US;
-  return event.verb === 'silent' && goesOn ? [] : [event];
+  const resumes = next && !['start', 'directory', 'omitted'].includes(next.verb) && next.time - event.time < STALL_US;
+  return event.verb === 'silent' && resumes ? [] : [event];
 }
 
 const byFirstEvent = (queues) => queues.filter((queue) => queue.length > 0).sort((a, b) => a[0].time - b[0].time || a[0].node - b[0].node);
 
 /** Links each arrival with an equal message, by the fields `sent` and `arrival`: the oldest within 0.1 s, or else the nearest. */
-function pair(events) {
+function pairMessages(events) {
   const sent = new Map();
   for (const event of events.filter(({ to, cut }) => to && !cut)) {
     const key = [event.node, event.to, event.verb, event.ballot, event.slot].join();

@@ -8,7 +8,7 @@ let lastCall = 0;
 let channel = null;  // A promise of the channel's id.
 
 /** The events of a stream, as they come. */
-export async function* eventsOf(reply) {
+export async function* readEvents(reply) {
   const reader = reply.body.pipeThrough(new TextDecoderStream()).getReader();
   for (let text = '';;) {
     const { done, value } = await reader.read();
@@ -22,32 +22,32 @@ export async function* eventsOf(reply) {
 }
 
 /** Returns false if the call had already ended. */
-function end(call, error) {
+function endCall(call, error) {
   calls.get(call)?.[error ? 'error' : 'close'](error);
   return calls.delete(call);
 }
 
 /** Passes the channel's id to `opened`, and then delivers the replies until the connection ends. */
-async function listen(opened) {
+async function listen(onOpen) {
   try {
-    const events = eventsOf(await fetch('relay', { method: 'POST' }));
-    opened((await events.next()).value);
+    const events = readEvents(await fetch('relay', { method: 'POST' }));
+    onOpen((await events.next()).value);
     for await (const { call, base64 } of events) {
       if (base64) {
         calls.get(call)?.enqueue(atob(base64));
       } else {
-        end(call);
+        endCall(call);
       }
     }
   } catch {
-    opened();
+    onOpen();
   }
   channel = null;
-  [...calls.keys()].forEach((call) => end(call));
+  [...calls.keys()].forEach((call) => endCall(call));
 }
 
 /** As fetch, for a URL such as "relay:3/status". */
-export async function relayed(url, { method = 'GET', headers, body = '', signal }) {
+export async function relayFetch(url, { method = 'GET', headers, body = '', signal }) {
   const [, node, path] = /^relay:(\d+)(.*)/.exec(url);
   const call = (lastCall += 1);
   const reader = new ReadableStream({ start: (controller) => { calls.set(call, controller); } }).getReader();
@@ -56,9 +56,9 @@ export async function relayed(url, { method = 'GET', headers, body = '', signal 
   const id = channel;
   const post = async (query, bytes) => fetch(`relay?channel=${await id}&call=${call}${query}`, { method: 'POST', body: bytes });
   const sent = post(`&node=${node}`, new Blob([`${method} ${path} HTTP/1.0`, ...fields, HEAD_END, body]))
-    .then(async (reply) => reply.ok || end(call, Object.assign(new Error((await reply.json()).message), { status: reply.status })))
-    .catch((error) => end(call, error));
-  signal?.addEventListener('abort', () => end(call, signal.reason) && sent.then(() => post('')).catch(() => {}));
+    .then(async (reply) => reply.ok || endCall(call, Object.assign(new Error((await reply.json()).message), { status: reply.status })))
+    .catch((error) => endCall(call, error));
+  signal?.addEventListener('abort', () => endCall(call, signal.reason) && sent.then(() => post('')).catch(() => {}));
 
   const next = async (isNeeded) => (await reader.read()).value ?? (isNeeded && Promise.reject(new Error('The connection broke.')));
   const readHead = async (start) => (start.includes(HEAD_END) ? start : readHead(start + await next(true)));
@@ -67,7 +67,7 @@ export async function relayed(url, { method = 'GET', headers, body = '', signal 
   let missing = Number(/Content-Length: (\d+)/.exec(head)?.[1] ?? 0);
   const pass = (controller, chunk) => {
     missing -= chunk.length;
-    controller.enqueue(Uint8Array.from(chunk, (letter) => letter.charCodeAt(0)));
+    controller.enqueue(Uint8Array.from(chunk, (char) => char.charCodeAt(0)));
   };
   return new Response(new ReadableStream({
     start: (controller) => pass(controller, text.slice(head.length + HEAD_END.length)),

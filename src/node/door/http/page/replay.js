@@ -1,9 +1,9 @@
 // Derives the state of every node after each recorded event. Pure. What the events do not show stays unknown.
 
-import { Facts, hashOf } from './facts.js';
+import { Catalog, hashPrefix } from './catalog.js';
 
 /** Only this many of the newest slots of a disk are followed. */
-const FOLLOWED = 64;
+const TRACKED_SLOTS = 64;
 
 /**
  * The state of a node:
@@ -20,7 +20,7 @@ const FOLLOWED = 64;
 export const UNKNOWN = { up: null, role: null, decided: 0, links: null, cuts: [], lost: [], faults: [], full: false, table: null, disk: null, isStale: false };
 
 /** Returns the newest table of members that one of the nodes has. */
-export const tableOf = (states) => [...states.values()].map((state) => state?.table).filter(Boolean).sort((a, b) => b.at - a.at)[0];
+export const newestTable = (states) => [...states.values()].map((state) => state?.table).filter(Boolean).sort((a, b) => b.at - a.at)[0];
 
 /**
  * Takes events in causal order. Returns their facts, and sets on each event:
@@ -33,26 +33,26 @@ export const tableOf = (states) => [...states.values()].map((state) => state?.ta
  *   survived  on a new leader's decision of adopted blocks: { first, slot, block, holders }
  */
 export function replay(events) {
-  const facts = new Facts(events);
-  lookAhead(events, facts.firstDisks);
+  const catalog = new Catalog(events);
+  lookAhead(events, catalog.firstDisks);
   const [states, promises] = [new Map(), new Map()];
   for (const event of events) {
     const { node, verb, ballot } = event;
     const before = states.get(node) ?? UNKNOWN;
-    event.state = { ...before, ...changeOf(before, event) };
+    event.state = { ...before, ...stateUpdate(before, event) };
     if (verb === 'state' && !event.isDropped) {
-      event.changes = before.links ? changesOf(node, before, event.state, states) : [];
+      event.changes = before.links ? listChanges(node, before, event.state, states) : [];
     } else if (verb === 'synced' && before.disk && !event.isDropped) {
-      Object.assign(event, describeSync(before.disk, event.state.disk, facts));
+      Object.assign(event, describeSync(before.disk, event.state.disk, catalog));
       if (ballot !== before.disk.promised) {
         promises.set(ballot, new Map(promises.get(ballot)).set(node, before.disk));
       }
     } else if (event.by) {
-      event.survived = survivorsOf(event, promises.get(ballot) ?? [], facts);
+      event.survived = findSurvivors(event, promises.get(ballot) ?? [], catalog);
     }
     states.set(node, event.state);
   }
-  return facts;
+  return catalog;
 }
 
 /** Returns the state of each node that has an event, after the events up to and including `last`. */
@@ -60,25 +60,25 @@ export function stateAt(events, last) {
   return new Map(events.slice(0, events.indexOf(last) + 1).map(({ node, state }) => [node, state]));
 }
 
-function diskOf({ promised = null, accepted = null, tip = 0, decided = 0 }, blocks = [], older = []) {
-  const hashes = [...older, ...blocks.filter(({ hash }) => hash).map((block) => [block.slot, hashOf(block)])];
-  return { promised, accepted, tip, decided, hashes: new Map(hashes.filter(([slot]) => slot <= tip && slot > tip - FOLLOWED)) };
+function makeDisk({ promised = null, accepted = null, tip = 0, decided = 0 }, blocks = [], older = []) {
+  const hashes = [...older, ...blocks.filter(({ hash }) => hash).map((block) => [block.slot, hashPrefix(block)])];
+  return { promised, accepted, tip, decided, hashes: new Map(hashes.filter(([slot]) => slot <= tip && slot > tip - TRACKED_SLOTS)) };
 }
 
 /** Sets `next` and `found`. A disk does not change while its node is down, so the next start or the directory shows it. */
-function lookAhead(events, found) {
+function lookAhead(events, nextDisks) {
   const next = new Map();
   for (const event of [...events].reverse()) {
     const { node, verb } = event;
-    Object.assign(event, { next: next.get(node), found: found.get(node) });
+    Object.assign(event, { next: next.get(node), nextDisk: nextDisks.get(node) });
     next.set(node, event);
     const isIntact = verb === 'start' && event.tip > 0 && !event.repaired?.length;
-    found.set(node, isIntact ? diskOf(event, event.blocks) : verb === 'directory' ? event.found ?? diskOf(event, event.blocks) : null);
+    nextDisks.set(node, isIntact ? makeDisk(event, event.blocks) : verb === 'directory' ? event.nextDisk ?? makeDisk(event, event.blocks) : null);
   }
 }
 
-function changeOf(before, event) {
-  const { verb, found } = event;
+function stateUpdate(before, event) {
+  const { verb, nextDisk } = event;
   switch (verb) {
     case 'gap':
       return { ...UNKNOWN, table: before.table };
@@ -91,21 +91,21 @@ function changeOf(before, event) {
       return { up: true, isStale: false, role: event.role, links: event.links, faults: event.faults, full: event.full,
         cuts: peers((link) => link === 'cut'), lost: peers((link, peer) => link === 'silent' && wasUp(peer)),
         table: event.members && { at: event.members_at, members: event.members },
-        ...event.disk && { decided: event.decided, disk: diskOf(event.disk, event.blocks) } };
+        ...event.disk && { decided: event.decided, disk: makeDisk(event.disk, event.blocks) } };
     }
     case 'crash':
     case 'silent': {
       // Somebody may have put an older copy of the directory in its place.
-      const isFound = found && !(found.decided < before.disk?.decided || parseInt(found.promised, 10) < parseInt(before.disk?.promised, 10));
-      const disk = event.when === 'wipe' ? diskOf({}) : isFound ? found : before.disk;
-      return { up: false, disk, decided: disk?.decided ?? before.decided, isStale: verb === 'silent' && !isFound };
+      const isNextDiskValid = nextDisk && !(nextDisk.decided < before.disk?.decided || parseInt(nextDisk.promised, 10) < parseInt(before.disk?.promised, 10));
+      const disk = event.when === 'wipe' ? makeDisk({}) : isNextDiskValid ? nextDisk : before.disk;
+      return { up: false, disk, decided: disk?.decided ?? before.decided, isStale: verb === 'silent' && !isNextDiskValid };
     }
     case 'start':
-      return { ...UNKNOWN, up: true, role: event.role ?? null, links: {}, table: before.table, disk: event.tip === undefined ? null : diskOf(event, event.blocks), decided: event.decided ?? 0 };
+      return { ...UNKNOWN, up: true, role: event.role ?? null, links: {}, table: before.table, disk: event.tip === undefined ? null : makeDisk(event, event.blocks), decided: event.decided ?? 0 };
     case 'synced': {
       const older = [...before.disk?.hashes ?? []].filter(([slot]) => !event.isDropped && slot < event.written);
       return { up: true, isStale: false, decided: Math.max(before.decided, event.decided ?? 0),
-        disk: diskOf({ promised: event.ballot, accepted: event.accepted, tip: event.slot, decided: event.decided }, event.blocks, older) };
+        disk: makeDisk({ promised: event.ballot, accepted: event.accepted, tip: event.slot, decided: event.decided }, event.blocks, older) };
     }
     default:
       return { up: true, isStale: false, decided: verb === 'decided' ? event.slot : before.decided };
@@ -113,11 +113,11 @@ function changeOf(before, event) {
 }
 
 /** Both ends report a link and all nodes report the members, so only the report that changes the cluster's state counts. */
-function changesOf(node, old, now, states) {
+function listChanges(node, old, now, states) {
   const added = (field, from = old, to = now) => to[field].filter((each) => !from[field].includes(each));
   const agrees = (field) => (peer) => states.get(peer)?.up && states.get(peer)[field].includes(node);
   const byOneEnd = (peers) => peers.filter((peer) => !agrees('cuts')(peer));
-  const table = tableOf(states);
+  const table = newestTable(states);
   const isNewTable = table && now.table?.at > table.at && JSON.stringify(table.members) !== JSON.stringify(now.table.members);
   return [
     ['cut', byOneEnd(added('cuts'))],
@@ -133,20 +133,20 @@ function changesOf(node, old, now, states) {
   ].filter(([, details]) => details.length > 0 && details[0] !== 'full_disk');
 }
 
-function describeSync(old, now, facts) {
-  const successorOf = (slot) => now.hashes.get(slot) ?? (slot <= now.decided ? facts.chain.get(slot) : undefined);
-  const [slot, hash] = [...old.hashes].find(([at, each]) => at > old.decided && !facts.decided.has(each) && (at > now.tip || (successorOf(at) ?? each) !== each)) ?? [];
-  const block = facts.blockOf(hash);
+function describeSync(old, now, catalog) {
+  const successorOf = (slot) => now.hashes.get(slot) ?? (slot <= now.decided ? catalog.chain.get(slot) : undefined);
+  const [slot, hash] = [...old.hashes].find(([at, each]) => at > old.decided && !catalog.decided.has(each) && (at > now.tip || (successorOf(at) ?? each) !== each)) ?? [];
+  const block = catalog.summarizeBlock(hash);
   return {
     repeats: !block && ['promised', 'accepted', 'tip'].every((field) => old[field] === now[field]),
     adopts: old.accepted !== now.accepted,
-    lost: block && { slot, block, isReplaced: slot <= now.tip, winner: facts.blockOf(successorOf(slot)), retriedIn: !block.op && facts.slotOf(block.ids[0]) },
+    lost: block && { slot, block, isReplaced: slot <= now.tip, winner: catalog.summarizeBlock(successorOf(slot)), retriedIn: !block.op && catalog.findDecidedSlot(block.ids[0]) },
   };
 }
 
 /** `promised` has the disk that each node had when it promised the leader's ballot. */
-function survivorsOf({ blocks = [] }, promised, facts) {
+function findSurvivors({ blocks = [] }, promised, catalog) {
   const holdersOf = (block) => [...promised].filter(([, disk]) => disk.hashes.get(block.slot) === block.hash).map(([id]) => id).sort();
   const adopted = blocks.filter((block) => holdersOf(block).length > 0);
-  return adopted[0] && { first: adopted[0].slot, slot: adopted.at(-1).slot, block: facts.blockOf(adopted[0].hash), holders: holdersOf(adopted.at(-1)) };
+  return adopted[0] && { first: adopted[0].slot, slot: adopted.at(-1).slot, block: catalog.summarizeBlock(adopted[0].hash), holders: holdersOf(adopted.at(-1)) };
 }

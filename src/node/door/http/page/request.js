@@ -1,8 +1,8 @@
 // Requests to the nodes. A cluster with keys wants a client's token; it is asked for once, and kept as
 // long as this tab is open.
 
-import { h, put, $ } from './dom.js';
-import { relayed } from './relay.js';
+import { $, h, setChildren } from './dom.js';
+import { relayFetch } from './relay.js';
 
 const OUTCOME_UNKNOWN = 504;  // the status of HTTP
 
@@ -12,7 +12,7 @@ let asking = null;
 function askForToken(why) {
   return new Promise((resolve) => {
     const box = h('input', { id: 'secret', type: 'password', autocomplete: 'off', required: true });
-    put($('token'),
+    setChildren($('token'),
       h('h2', { id: 'token-title' }, 'This cluster has keys'),
       h('form', { method: 'dialog' },
         h('label', { for: 'secret' }, why), box,
@@ -34,7 +34,7 @@ function askForToken(why) {
 export async function request(url, options = {}) {
   const sent = token;
   const signal = options.timeout ? AbortSignal.timeout(options.timeout) : options.signal;
-  const reply = await (url.startsWith('relay:') ? relayed : fetch)(url, { ...options, signal, headers: sent ? { Authorization: `Bearer ${sent}` } : {} });
+  const reply = await (url.startsWith('relay:') ? relayFetch : fetch)(url, { ...options, signal, headers: sent ? { Authorization: `Bearer ${sent}` } : {} });
   if (reply.status !== 401 || options.optional) {
     return reply;
   }

@@ -116,8 +116,8 @@ export class Ring {
       if (this.select) {
         part.group.setAttribute('aria-pressed', id === selected);
       }
-      part.arc.setAttribute('stroke-dasharray', `${(state.part ?? 0) * part.turn} ${part.turn}`);
-      part.word.textContent = state.part === undefined ? state.word : `${state.word} ${Math.floor(state.part * 100)}%`;
+      part.arc.setAttribute('stroke-dasharray', `${(state.progress ?? 0) * part.turn} ${part.turn}`);
+      part.word.textContent = state.progress === undefined ? state.word : `${state.word} ${Math.floor(state.progress * 100)}%`;
     }
   }
 }

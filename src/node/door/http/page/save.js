@@ -3,7 +3,7 @@
 import { $, h } from './dom.js';
 import { request } from './request.js';
 
-export function offerSaving(cluster) {
+export function initSaveButton(cluster) {
   // The template is loaded early, so that the button still works when all nodes are gone.
   const load = () => request('recording.template').then((reply) => (reply.ok ? reply.text() : null), () => null);
   const early = load();

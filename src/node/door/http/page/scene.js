@@ -1,23 +1,23 @@
 // Shows the state at a step (replay.js) in the form that the headline, the ring and the grid of disks take. Pure.
 
-import { count, listed, nodes, slots } from './dom.js';
-import { tableOf, UNKNOWN } from './replay.js';
-import { clause, outlook, sentence, text, troubles } from './sentences.js';
-import { assess, badgeOf, linkName } from './state.js';
+import { formatCount, formatList, formatNodes, formatSlots } from './dom.js';
+import { newestTable, UNKNOWN } from './replay.js';
+import { clause, describeWrites, joinSentences, listProblems, sentence } from './describe.js';
+import { assess, linkName, nodeBadge } from './state.js';
 
 export class Scene {
   /** `states` is the result of stateAt. The grid marks the node of the step, and shows a block that it loses. */
-  constructor(states, { ids, facts }, step) {
-    const table = tableOf(states);
-    const roleOf = (id, of = table) => (of ? of.members.find((member) => member.id === id)?.role ?? null : 'voter');
+  constructor(states, { ids, catalog }, step) {
+    const table = newestTable(states);
+    const roleOf = (id, source = table) => (source ? source.members.find((member) => member.id === id)?.role ?? null : 'voter');
     // A node without events is down if the others report that they do not hear it.
-    const unseen = (id) => {
+    const inferState = (id) => {
       const links = [...states.values()].map((state) => state?.up && state.links?.[id]);
-      return links.includes('silent') && !links.includes('up') ? { ...UNKNOWN, up: false, disk: facts.firstDisks.get(id), decided: facts.firstDisks.get(id)?.decided ?? 0 } : UNKNOWN;
+      return links.includes('silent') && !links.includes('up') ? { ...UNKNOWN, up: false, disk: catalog.firstDisks.get(id), decided: catalog.firstDisks.get(id)?.decided ?? 0 } : UNKNOWN;
     };
     const all = [...new Set([...ids, ...table?.members.map(({ id }) => id) ?? []])].sort()
-      .map((id) => ({ id, ...states.get(id) ?? unseen(id) })).filter(({ id, up }) => up || roleOf(id));
-    Object.assign(this, { ids: all.map(({ id }) => id), table, facts, step, all });
+      .map((id) => ({ id, ...states.get(id) ?? inferState(id) })).filter(({ id, up }) => up || roleOf(id));
+    Object.assign(this, { ids: all.map(({ id }) => id), table, catalog, step, all });
     // The rules of the live page apply. A node whose state is unknown counts as a follower, so that no outage is guessed.
     this.state = assess(all.map(({ id, up, role, cuts, lost, faults, full, disk, decided, table: own }) => ({
       id, role: roleOf(id), up: up !== false, removed: role === 'removed', joins: roleOf(id) === 'joining' || (roleOf(id) === 'voter' && roleOf(id, own) !== 'voter'),
@@ -35,7 +35,7 @@ export class Scene {
 
   badge(id) {
     const { up, role } = this.node(id);
-    const { word, kind } = badgeOf(this.state.nodes.find((node) => node.id === id), this.state);
+    const { word, kind } = nodeBadge(this.state.nodes.find((node) => node.id === id), this.state);
     if (up === null || (up && !role)) {
       return up ? { word: 'up', kind: 'good' } : { word: 'unknown', kind: 'away' };
     }
@@ -52,41 +52,41 @@ export class Scene {
       : candidates.length > 0 ? clause(candidates, 'asks for promises', 'ask for promises')
         : state.leader ? `Node ${state.leader} leads${{ full: ', but writes are refused', held: ', but writes wait' }[state.writes] ?? ''}`
           : unknown.length > 0 ? 'The leader is unknown' : 'No node leads a majority';
-    const [worst, ...more] = [isBlocked && state.groups.length > 1 && 'the network is split', ...troubles(state)].filter(Boolean);
+    const [worst, ...more] = [isBlocked && state.groups.length > 1 && 'the network is split', ...listProblems(state)].filter(Boolean);
     const ballot = this.node(candidates[0] ?? state.leader).disk?.promised;
     const promised = ballot ? this.idsWith(({ disk }) => disk?.promised === ballot) : [];
     return {
       kind: isBlocked || state.writes === 'full' ? 'bad' : state.writes === 'go' && !worst && unknown.length + candidates.length === 0 ? 'good' : 'busy',
       words: sentence([words, worst].filter(Boolean).join('; ')),
-      reason: text(more.map(sentence), (isBlocked || ['full', 'held'].includes(state.writes)) && outlook(state),
-        ballot && `Ballot ${ballot} is promised on the disk${promised.length === 1 ? '' : 's'} of ${nodes(promised)}.`,
+      reason: joinSentences(more.map(sentence), (isBlocked || ['full', 'held'].includes(state.writes)) && describeWrites(state),
+        ballot && `Ballot ${ballot} is promised on the disk${promised.length === 1 ? '' : 's'} of ${formatNodes(promised)}.`,
         table && `A majority is ${state.quorum} of ${state.voters}.`,
-        unknown.length > 0 && `The recording does not show the state of ${nodes(unknown)} here.`),
+        unknown.length > 0 && `The recording does not show the state of ${formatNodes(unknown)} here.`),
     };
   }
 
-  /** Returns the same form as gridOf in rows.js. */
+  /** Returns the same form as buildGrid in grid.js. */
   grid(width) {
     const last = Math.min(Math.max(width, ...this.all.map(({ disk }) => disk?.tip ?? 0)), Math.max((this.step.lost?.slot ?? Infinity) + 1, width));
-    const shown = Array.from({ length: width }, (_, i) => last - width + 1 + i);
-    return { shown, rows: this.all.map((node) => ({
-      id: node.id, acts: node.id === this.step.node, source: node.isStale ? 'last report' : node.up === false ? 'last sync' : 'node', facts: node.disk, cells: shown.map((slot) => this.cell(node, slot)) })) };
+    const slots = Array.from({ length: width }, (_, i) => last - width + 1 + i);
+    return { slots, rows: this.all.map((node) => ({
+      id: node.id, isActive: node.id === this.step.node, source: node.isStale ? 'last report' : node.up === false ? 'last sync' : 'node', disk: node.disk, cells: slots.map((slot) => this.cell(node, slot)) })) };
   }
 
   cell({ disk, decided, isStale }, slot) {
-    const { facts } = this;
+    const { catalog } = this;
     if (!disk || slot > disk.tip) {
       return { slot, state: disk && !isStale ? 'empty' : 'unknown' };
     }
     // A node can learn of a decision before the decided block replaces another one on its disk.
-    const hash = disk.hashes.get(slot) ?? (slot <= disk.decided ? facts.chain.get(slot) : undefined);
-    if (slot <= disk.decided || (slot <= decided && (!hash || facts.decided.has(hash) || !facts.chain.has(slot)))) {
-      return { slot, state: 'decided', block: facts.blockOf(hash) };
+    const hash = disk.hashes.get(slot) ?? (slot <= disk.decided ? catalog.chain.get(slot) : undefined);
+    if (slot <= disk.decided || (slot <= decided && (!hash || catalog.decided.has(hash) || !catalog.chain.has(slot)))) {
+      return { slot, state: 'decided', block: catalog.summarizeBlock(hash) };
     }
     // The block competes with one that is decided by now, or that is accepted in a later ballot.
-    const rivalOf = (other) => (other.decided >= slot ? facts.chain.get(slot)
+    const rivalOf = (other) => (other.decided >= slot ? catalog.chain.get(slot)
       : parseInt(other.disk?.accepted, 10) > parseInt(disk.accepted, 10) && other.disk.hashes.get(slot));
-    return { slot, state: 'accepted', block: facts.blockOf(hash), variant: Number(Boolean(hash) && this.all.map(rivalOf).some((rival) => rival && rival !== hash)) };
+    return { slot, state: 'accepted', block: catalog.summarizeBlock(hash), variant: Number(Boolean(hash) && this.all.map(rivalOf).some((rival) => rival && rival !== hash)) };
   }
 
   caption(_, selected) {
@@ -97,7 +97,7 @@ export class Scene {
         : '? marks a disk that the recording does not show at this step.';
     }
     const { promised, tip } = node.disk;
-    return `Node ${node.id} is down. ${node.isStale ? 'By its last report' : 'Its disk shows that'} it had ${listed([promised ? `promised ballot ${promised}` : 'promised nothing',
-      tip > node.decided ? `accepted ${slots(node.decided + 1, tip)}, with no decision stored` : `stored the blocks up to slot ${count(tip)}`])}.`;
+    return `Node ${node.id} is down. ${node.isStale ? 'By its last report' : 'Its disk shows that'} it had ${formatList([promised ? `promised ballot ${promised}` : 'promised nothing',
+      tip > node.decided ? `accepted ${formatSlots(node.decided + 1, tip)}, with no decision stored` : `stored the blocks up to slot ${formatCount(tip)}`])}.`;
   }
 }

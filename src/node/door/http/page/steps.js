@@ -1,21 +1,21 @@
 // Turns the events of recording.js into the steps of the timeline, each with a label, a position and a sentence. Pure.
 
-import { CLIENT, withClient } from './clients.js';
-import { capital, count, labelOf, listed, nodes, plural, shortened, slots, visible } from './dom.js';
+import { addClientEvents, CLIENT } from './clients.js';
+import { blockLabel, capitalize, escapeInvisible, formatCount, formatList, formatNodes, formatSlots, plural, truncate } from './dom.js';
 import { replay } from './replay.js';
-import { FAULTS } from './sentences.js';
+import { FAULT_DESCRIPTIONS } from './describe.js';
 
 const PAUSE_US = 150000;
 // Widths in the units of the drawing.
-export const FLIGHT = 30;
-const [LETTER, PADDING, SPACE, PAUSE] = [6.8, 12, 5, 24];
+export const ARROW_WIDTH = 30;
+const [LETTER_WIDTH, PADDING, SPACE, PAUSE_WIDTH] = [6.8, 12, 5, 24];
 
-const range = ({ first, slot = 0 }) => slots(first ?? slot, slot);
-const upTo = (slot = 0) => `up to slot ${count(slot)}`;
-const promise = (ballot) => (ballot ? `the promise for ballot ${ballot}` : 'no promise');
+const formatRange = ({ first, slot = 0 }) => formatSlots(first ?? slot, slot);
+const upTo = (slot = 0) => `up to slot ${formatCount(slot)}`;
+const formatPromise = (ballot) => (ballot ? `the promise for ballot ${ballot}` : 'no promise');
 // The label is not shortened, so that the sentences show all that a saved file contains.
-const named = (block) => (block?.requests ? ` (${labelOf(block)})` : '');
-const withRole = (members, ...roles) => members.filter(({ role }) => roles.includes(role)).map(({ id }) => id);
+const labelSuffix = (block) => (block?.requests ? ` (${blockLabel(block)})` : '');
+const idsWithRole = (members, ...roles) => members.filter(({ role }) => roles.includes(role)).map(({ id }) => id);
 const CRASHES = {
   'before sync': 'crashes just before a sync, so its disk lacks what it was about to store',
   'after sync': 'crashes just after the sync: its disk has the data, but it has acknowledged that to nobody',
@@ -25,74 +25,74 @@ const CRASHES = {
 
 /** For each change of a node's state (replay.js): its label, and what the node does. */
 const CHANGES = {
-  cut: (ids) => [`cut ${ids}`, `has its link to ${nodes(ids)} cut, in both directions`],
-  fixed: (ids) => [`fixed ${ids}`, `has its link to ${nodes(ids)} restored`],
-  lost: (ids) => [`lost ${ids}`, `has lost contact with ${nodes(ids)}`],
-  heard: (ids) => [`hears ${ids}`, `hears ${nodes(ids)} again`],
+  cut: (ids) => [`cut ${ids}`, `has its link to ${formatNodes(ids)} cut, in both directions`],
+  fixed: (ids) => [`fixed ${ids}`, `has its link to ${formatNodes(ids)} restored`],
+  lost: (ids) => [`lost ${ids}`, `has lost contact with ${formatNodes(ids)}`],
+  heard: (ids) => [`hears ${ids}`, `hears ${formatNodes(ids)} again`],
   paused: () => ['paused', 'is paused, so it neither hears nor answers the others'],
   resumed: () => ['resumed', 'is resumed'],
-  fault: ([name]) => ['fault', `gets an injected fault. ${FAULTS[name].slice(0, -1)}`],
+  fault: ([name]) => ['fault', `gets an injected fault. ${FAULT_DESCRIPTIONS[name].slice(0, -1)}`],
   cleared: ([name]) => ['fault off', `no longer has the injected fault ${name}`],
   full: () => ['disk full', 'has a full disk, and takes no new blocks'],
   freed: () => ['disk free', 'has free space on its disk again'],
   stepsDown: () => ['steps down', 'stops leading'],
   votes: () => ['has a vote', 'has a vote from now on, by a decided block'],
   members: (members) => {
-    const [voters, others] = [withRole(members, 'voter'), withRole(members, 'joining', 'learner')];
-    return ['members', `knows a change of the members as decided: the votes belong to ${nodes(voters)}, so a majority is ${Math.floor(voters.length / 2) + 1} of ${
-      voters.length}${others.length > 0 ? `, without ${nodes(others)}` : ''}`];
+    const [voters, others] = [idsWithRole(members, 'voter'), idsWithRole(members, 'joining', 'learner')];
+    return ['members', `knows a change of the members as decided: the votes belong to ${formatNodes(voters)}, so a majority is ${Math.floor(voters.length / 2) + 1} of ${
+      voters.length}${others.length > 0 ? `, without ${formatNodes(others)}` : ''}`];
   },
 };
 
 function describeReply({ outcome, unchanged, slot, reason, awaited, retried, write }) {
   if (retried && awaited) {
-    return ['unanswered', 'retries', `can't complete the write${named(write)} yet: ${visible(reason)}. It tries again by itself until the request over HTTP times out`];
+    return ['unanswered', 'retries', `can't complete the write${labelSuffix(write)} yet: ${escapeInvisible(reason)}. It tries again by itself until the request over HTTP times out`];
   }
-  const decided = `decided in slot ${count(slot)}`;
-  const failure = outcome === 'condition_failed' ? 'its condition has failed' : visible(reason);
+  const decided = `decided in slot ${formatCount(slot)}`;
+  const failure = outcome === 'condition_failed' ? 'its condition has failed' : escapeInvisible(reason);
   const [label, result] = unchanged ? ['no change', `changed nothing${failure && `, because ${failure}`}. Its block is ${decided} all the same`]
     : outcome === 'ok' ? ['ok', `is ${decided}`]
       : outcome === 'condition_failed' ? ['failed', `is ${decided}, but ${failure}, so at most its else branch has run`]
         : outcome === 'unknown_outcome' ? ['unknown', `has an unknown outcome: ${failure}`] : ['refused', `is refused, so this attempt changed nothing: ${failure}`];
-  return !awaited ? ['unanswered', 'client gone', `can't answer, because the client no longer waits. The write${named(write)} ${result}`]
-    : label === 'ok' ? ['client', label, `acknowledges the write${named(write)} to the client. It ${result}, and survives any crash`]
-      : ['unanswered', label, `answers the client that the write${named(write)} ${result}`];
+  return !awaited ? ['unanswered', 'client gone', `can't answer, because the client no longer waits. The write${labelSuffix(write)} ${result}`]
+    : label === 'ok' ? ['client', label, `acknowledges the write${labelSuffix(write)} to the client. It ${result}, and survives any crash`]
+      : ['unanswered', label, `answers the client that the write${labelSuffix(write)} ${result}`];
 }
 
 /** For each event that is shown: its style, its label, and what the node does. `to` names the receivers. */
-const KINDS = {
-  Request: (e, to) => ['client', shortened(labelOf(e.write), 14), `sends ${e.isRetry ? 'the same write' : 'a write'}${named(e.write)} to ${to}${
+const STEP_KINDS = {
+  Request: (e, to) => ['client', truncate(blockLabel(e.write), 14), `sends ${e.isRetry ? 'the same write' : 'a write'}${labelSuffix(e.write)} to ${to}${
     e.isRetry ? ' again. Its request ID is the same, so it takes effect at most once' : ''}`],
   Reply: describeReply,
-  NoAck: (e) => ['unanswered', 'no ack', `gets no acknowledgement of its write${named(e.write)} from node ${
+  NoAck: (e) => ['unanswered', 'no ack', `gets no acknowledgement of its write${labelSuffix(e.write)} from node ${
     e.cause.node}, whose process has ended. The write may survive or be lost, so a new attempt is safe only with a condition or with the same request ID`],
-  state: ({ changes }) => ['change', CHANGES[changes[0][0]](changes[0][1])[0], listed(changes.map(([kind, details]) => CHANGES[kind](details)[1]))],
+  state: ({ changes }) => ['change', CHANGES[changes[0][0]](changes[0][1])[0], formatList(changes.map(([kind, details]) => CHANGES[kind](details)[1]))],
   Prepare: (e, to) => ['election', `Prepare ${e.ballot}`, `wants to lead, and asks ${to} to promise ballot ${e.ballot}`],
   Promise: (e, to) => ['election', 'Promise', `promises ${to} to reject ballots below ${e.ballot}, and reports its log ${upTo(e.slot)}${
     e.accepted ? `, accepted in ballot ${e.accepted}` : ''}`],
   Refuse: (e, to) => ['election', 'Refuse', `refuses ${to}, because it has promised ballot ${e.ballot}`],
   TakeOver: (e, to) => ['election', 'TakeOver', `asks ${to} to take over as the leader`],
   AcceptSync: (e, to) => ['block', 'AcceptSync', `leads in ballot ${e.ballot}, and asks ${to} to accept its whole log ${upTo(e.slot)}${
-    e.count ? `, sending ${slots(e.slot - e.count + 1, e.slot)} along` : ''}`],
-  Accept: (e, to) => ['block', `Accept ${e.slot}`, `asks ${to} to accept ${e.first ? 'the blocks' : 'a block'} for ${range(e)} in ballot ${e.ballot}`],
+    e.count ? `, sending ${formatSlots(e.slot - e.count + 1, e.slot)} along` : ''}`],
+  Accept: (e, to) => ['block', `Accept ${e.slot}`, `asks ${to} to accept ${e.first ? 'the blocks' : 'a block'} for ${formatRange(e)} in ballot ${e.ballot}`],
   Accepted: (e, to) => ['vote', 'Accepted', `votes: it reports to ${to} that its disk holds the log of ballot ${e.ballot} ${upTo(e.slot)}`],
   ForwardWrite: (e, to) => ['fetch', 'Forward', `forwards a client's write to ${to}`],
   Behind: (e, to) => ['fetch', 'Behind', `reports to ${to} that it needs the log of ballot ${e.ballot}`],
-  Fetch: (e, to) => ['fetch', 'Fetch', `asks ${to} for ${range(e)}`],
-  Blocks: (e, to) => ['fetch', 'Blocks', e.slot ? `sends ${to} the decided ${range(e)}, read from node ${e.node}'s own disk` : `has no blocks for ${to}`],
-  Part: (e, to) => ['fetch', 'Part', `sends ${to} a part of the checkpoint at ${range(e)}, which replaces the pruned blocks`],
+  Fetch: (e, to) => ['fetch', 'Fetch', `asks ${to} for ${formatRange(e)}`],
+  Blocks: (e, to) => ['fetch', 'Blocks', e.slot ? `sends ${to} the decided ${formatRange(e)}, read from node ${e.node}'s own disk` : `has no blocks for ${to}`],
+  Part: (e, to) => ['fetch', 'Part', `sends ${to} a part of the checkpoint at ${formatRange(e)}, which replaces the pruned blocks`],
   received: (e) => ['missing', `${e.refusal ? 'rejects' : 'gets'} ${e.message}`, e.refusal
     ? `rejects node ${e.from}'s ${e.message} by rule ${e.refusal}` : `receives ${e.message} from node ${e.from}, but the sender's trace is missing`],
-  synced: (e) => [e.lost ? 'loss' : 'sync', e.lost ? `sync, ${e.lost.isReplaced ? 'replaces' : 'drops'} ${e.lost.slot}` : 'sync', e.repeats ? `records slot ${count(e.state.decided)} as decided`
+  synced: (e) => [e.lost ? 'loss' : 'sync', e.lost ? `sync, ${e.lost.isReplaced ? 'replaces' : 'drops'} ${e.lost.slot}` : 'sync', e.repeats ? `records slot ${formatCount(e.state.decided)} as decided`
     : e.adopts ? `syncs its disk, so its log ${upTo(e.slot)} now counts as accepted in ballot ${e.accepted}`
-    : `syncs its disk, so ${e.ballot === e.accepted ? `its log ${upTo(e.slot)}` : `${promise(e.ballot)} and its log ${upTo(e.slot)}`} will survive a crash`],
-  decided: (e) => (e.by ? ['decision', `decided ${e.slot}`, `decides ${range(e)}, which a majority has on disk: ${nodes(e.by)}`]
-    : ['vote', '✓', `learns${e.from ? ` from node ${e.from}` : ''} of the decision for ${range(e)}`]),
+    : `syncs its disk, so ${e.ballot === e.accepted ? `its log ${upTo(e.slot)}` : `${formatPromise(e.ballot)} and its log ${upTo(e.slot)}`} will survive a crash`],
+  decided: (e) => (e.by ? ['decision', `decided ${e.slot}`, `decides ${formatRange(e)}, which a majority has on disk: ${formatNodes(e.by)}`]
+    : ['vote', '✓', `learns${e.from ? ` from node ${e.from}` : ''} of the decision for ${formatRange(e)}`]),
   crash: (e) => ['crash', `✕ ${['wipe', 'restart'].includes(e.when) ? e.when : 'crash'}`, CRASHES[e.when] ?? 'is killed, and keeps only what it has synced'],
   silent: () => ['crash', '✕ silent', 'stops answering at about this point, so its last events may be missing'],
   start: ({ state: { disk, decided } }) => ['start', 'start', !disk ? 'starts, but the recording does not show what its disk holds'
-    : disk.tip === 0 ? 'starts with an empty log' : `starts, and finds on its disk ${promise(disk.promised)} and its log ${upTo(disk.tip)}${
-      disk.tip > decided ? `, with no decision for ${slots(decided + 1, disk.tip)}` : ''}. It rebuilds its keys from the decided blocks`],
+    : disk.tip === 0 ? 'starts with an empty log' : `starts, and finds on its disk ${formatPromise(disk.promised)} and its log ${upTo(disk.tip)}${
+      disk.tip > decided ? `, with no decision for ${formatSlots(decided + 1, disk.tip)}` : ''}. It rebuilds its keys from the decided blocks`],
   replay: (e) => ['start', 'replay', `replays ${plural(e.replayed, 'decided block')} from its own disk${
     e.keys === null ? '' : `, which gives ${plural(e.keys, 'key')}`}`],
   gap: () => ['missing', 'gap', 'may have had events here that are not recorded, for example because nobody watched or too many came at once'],
@@ -100,10 +100,10 @@ const KINDS = {
 };
 
 /** These events only give a node's state, or a fact. */
-const HIDDEN = ['directory', 'answers', 'unchanged'];
-export const isRecorded = (event) => Object.hasOwn(KINDS, event.message ?? event.verb) || [...HIDDEN, 'request', 'reply'].includes(event.verb);
+const HIDDEN_EVENTS = ['directory', 'answers', 'unchanged'];
+export const isRecorded = (event) => Object.hasOwn(STEP_KINDS, event.message ?? event.verb) || [...HIDDEN_EVENTS, 'request', 'reply'].includes(event.verb);
 // An idle sync is shown only if the node crashes after it.
-const isHidden = (event) => event.isDropped || HIDDEN.includes(event.verb) || event.changes?.length === 0 || (event.repeats && event.next?.when !== 'after sync');
+const isHidden = (event) => event.isDropped || HIDDEN_EVENTS.includes(event.verb) || event.changes?.length === 0 || (event.repeats && event.next?.when !== 'after sync');
 
 /** The steps that a viewer can jump to. */
 export const LANDMARKS = {
@@ -116,7 +116,7 @@ export const LANDMARKS = {
 };
 
 /** Returns the indexes of all such steps. */
-export function landmarksIn(steps, name) {
+export function findLandmarks(steps, name) {
   // If all nodes end in silence, the cluster was stopped, and that is not the crash that a viewer looks for.
   const ends = [...new Map(steps.filter(({ node }) => node !== CLIENT).map((step) => [step.node, step])).values()];
   const stops = ends.every(LANDMARKS.Crash) ? ends.filter(({ verb }) => verb === 'silent') : [];
@@ -128,33 +128,33 @@ export function landmarksIn(steps, name) {
  * the total width and the facts. Each event is placed as far left as its causes allow, so what nodes do in
  * parallel lines up.
  */
-export function stepsOf(recorded) {
-  const facts = replay(recorded);
-  const events = withClient(recorded.filter(({ verb }) => verb !== 'directory'), facts);
+export function buildSteps(recorded) {
+  const catalog = replay(recorded);
+  const events = addClientEvents(recorded.filter(({ verb }) => verb !== 'directory'), catalog);
   const [steps, pauses, lanes, ballots] = [[], [], new Map(), new Set()];
-  let [floor, width, time, decision] = [SPACE, 0, null, 0];
+  let [minX, width, time, decision] = [SPACE, 0, null, 0];
   for (const event of events) {
-    const lane = lanes.get(event.node) ?? lanes.set(event.node, { x: 0, place: -1 }).get(event.node);
+    const lane = lanes.get(event.node) ?? lanes.set(event.node, { x: 0, position: -1 }).get(event.node);
     if (isHidden(event)) {
       // After a pause or a gap, a hidden event holds only from now on. Otherwise it follows the lane's last event.
       const isNew = event.time - time > PAUSE_US || lane.last?.verb === 'gap';
-      event.place = time === null ? lane.place : Math.max(isNew ? width : floor, lane.place);
-      Object.assign(lane, { place: event.place, x: Math.max(lane.x, event.place) });
+      event.position = time === null ? lane.position : Math.max(isNew ? width : minX, lane.position);
+      Object.assign(lane, { position: event.position, x: Math.max(lane.x, event.position) });
       continue;
     }
     if (time !== null && event.time - time > PAUSE_US) {
-      pauses.push({ x: width + PAUSE / 2, seconds: (event.time - time) / 1e6 });
-      floor = width + PAUSE;
+      pauses.push({ x: width + PAUSE_WIDTH / 2, seconds: (event.time - time) / 1e6 });
+      minX = width + PAUSE_WIDTH;
     }
     time = Math.max(time, event.time);
     // No message causes a start, a kill or a fault, so only time places them.
     const isTimed = ['start', 'silent', 'state'].includes(event.verb) || (event.verb === 'crash' && !event.when.endsWith('sync'));
-    floor = isTimed ? Math.max(floor, width + SPACE) : floor;
+    minX = isTimed ? Math.max(minX, width + SPACE) : minX;
     event.opensElection = event.verb === 'Prepare' && !ballots.has(event.ballot) && Boolean(ballots.add(event.ballot));
-    noteCatchUp(lane, event);
-    if (lane.step?.x >= floor && isBurst(lane, event)) {
+    markCatchUp(lane, event);
+    if (lane.step?.x >= minX && isBurst(lane, event)) {
       lane.step.messages.push(...event.to ? [event] : []);
-      Object.assign(event, { x: lane.step.x, end: lane.step.end, place: lane.place });
+      Object.assign(event, { x: lane.step.x, end: lane.step.end, position: lane.position });
       lane.step.last = event;
       if (event.verb === 'Accept' && event.slot > lane.step.slot) {
         event.first = lane.step.slot;
@@ -163,26 +163,26 @@ export function stepsOf(recorded) {
       continue;
     }
     // The heartbeat or the answer that brings a decision to a follower is not recorded.
-    const cause = event.verb === 'decided' ? lanes.get(event.from)?.decision : event.verb === 'Reply' ? decision : event.cause?.end ?? event.sent?.end + FLIGHT;
+    const cause = event.verb === 'decided' ? lanes.get(event.from)?.decision : event.verb === 'Reply' ? decision : event.cause?.end ?? event.sent?.end + ARROW_WIDTH;
     const { last } = lane;
-    event.x = Math.max(floor, lane.x + ((event.sent && last?.label) || last?.to ? PADDING : 0), cause || 0, event.verb === 'Request' ? lanes.get(event.to)?.x ?? 0 : 0);
+    event.x = Math.max(minX, lane.x + ((event.sent && last?.label) || last?.to ? PADDING : 0), cause || 0, event.verb === 'Request' ? lanes.get(event.to)?.x ?? 0 : 0);
     event.end = event.x;
     if (!event.sent || event.refusal) {
-      [event.style, event.label] = KINDS[event.verb](event, '');
-      event.end += Math.round(event.label.length * LETTER) + PADDING;
+      [event.style, event.label] = STEP_KINDS[event.verb](event, '');
+      event.end += Math.round(event.label.length * LETTER_WIDTH) + PADDING;
       event.messages = event.to ? [event] : [];
       steps.push(event);
       lane.step = event;
     }
-    event.place = event.x;
-    floor = isTimed || event.verb === 'crash' ? event.x + 1 : floor;
+    event.position = event.x;
+    minX = isTimed || event.verb === 'crash' ? event.x + 1 : minX;
     decision = event.by ? event.end : decision;
-    Object.assign(lane, { x: event.end + SPACE, place: event.x, last: event }, event.by && { decision: event.end });
-    width = Math.max(width, event.end + (event.to ? FLIGHT : 0));
+    Object.assign(lane, { x: event.end + SPACE, position: event.x, last: event }, event.by && { decision: event.end });
+    width = Math.max(width, event.end + (event.to ? ARROW_WIDTH : 0));
   }
-  steps.forEach((step) => { step.sentence = sentenceOf(step); });
-  const byPlace = (a, b) => a.place - b.place || a.node - b.node;
-  return { steps: steps.sort(byPlace), events: events.sort(byPlace), facts, pauses, width: width + PAUSE };
+  steps.forEach((step) => { step.sentence = describeStep(step); });
+  const byPosition = (a, b) => a.position - b.position || a.node - b.node;
+  return { steps: steps.sort(byPosition), events: events.sort(byPosition), catalog, pauses, width: width + PAUSE_WIDTH };
 }
 
 /** Returns true if the event only repeats the lane's last step: a message to another node, or one more block, vote or rejection. */
@@ -202,29 +202,29 @@ function isBurst({ step, last }, event) {
 }
 
 /** Sets `catchesUp` on the arrival of blocks that the node has missed. An AcceptSync also carries blocks in an ordinary election. */
-function noteCatchUp(lane, event) {
+function markCatchUp(lane, event) {
   event.catchesUp = event.count > 0 && ['Blocks', 'Part', lane.restarted && 'AcceptSync'].includes(event.message ?? '');
   lane.restarted = LANDMARKS.Restart(event) || (lane.restarted && !event.catchesUp && event.verb !== 'Accepted');
 }
 
-function sentenceOf(step) {
+function describeStep(step) {
   const { node, survived, lost, messages } = step;
   if (survived) {
     const isOne = survived.first === survived.slot;
-    return `${capital(range(survived))}${isOne ? named(survived.block) : ''} survived, and node ${node} now decides ${isOne ? 'it' : 'them'}: a new leader must adopt `
-      + `the most recent log among its promises, and ${nodes(survived.holders)} had synced ${isOne ? 'that block' : 'those blocks'} before the election.`;
+    return `${capitalize(formatRange(survived))}${isOne ? labelSuffix(survived.block) : ''} survived, and node ${node} now decides ${isOne ? 'it' : 'them'}: a new leader must adopt `
+      + `the most recent log among its promises, and ${formatNodes(survived.holders)} had synced ${isOne ? 'that block' : 'those blocks'} before the election.`;
   }
   if (lost) {
-    return `Node ${node} ${lost.isReplaced ? 'replaces' : 'drops'} its block in slot ${count(lost.slot)}${named(lost.block)}${
-      lost.winner ? ` with the leader's${named(lost.winner)}` : ''}: the new leader adopted a log without it, so it was never decided. `
-      + (lost.retriedIn ? `The write itself is not lost: it was sent again, and its request ID is in the decided block of slot ${count(lost.retriedIn)}.`
+    return `Node ${node} ${lost.isReplaced ? 'replaces' : 'drops'} its block in slot ${formatCount(lost.slot)}${labelSuffix(lost.block)}${
+      lost.winner ? ` with the leader's${labelSuffix(lost.winner)}` : ''}: the new leader adopted a log without it, so it was never decided. `
+      + (lost.retriedIn ? `The write itself is not lost: it was sent again, and its request ID is in the decided block of slot ${formatCount(lost.retriedIn)}.`
         : 'That breaks no promise, because a client gets an acknowledgement only for a decided block.');
   }
   const receivers = (test) => [...new Set(messages.filter(test).map(({ to }) => to))].sort();
   const [cut, unseen] = [receivers((each) => each.cut), receivers((each) => !each.cut && !each.arrival)];
   const isRepeated = messages.length > receivers(() => true).length;
-  return `${[`${node === CLIENT ? 'The client' : `Node ${node}`} ${KINDS[step.verb](step.last ?? step, nodes(receivers(() => true)))[2]}`,
+  return `${[`${node === CLIENT ? 'The client' : `Node ${node}`} ${STEP_KINDS[step.verb](step.last ?? step, formatNodes(receivers(() => true)))[2]}`,
     isRepeated && `this step bundles ${messages.length} such messages`,
-    cut.length > 0 && `a cut link drops the message to ${nodes(cut)}`,
-    unseen.length > 0 && `no arrival at ${nodes(unseen)} is recorded`].filter(Boolean).join('; ')}.`;
+    cut.length > 0 && `a cut link drops the message to ${formatNodes(cut)}`,
+    unseen.length > 0 && `no arrival at ${formatNodes(unseen)} is recorded`].filter(Boolean).join('; ')}.`;
 }

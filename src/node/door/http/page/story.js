@@ -1,7 +1,7 @@
-// Lists the events of news.js.
+// Lists the events of events.js.
 
-import { $, clock, h } from './dom.js';
-import { gist, news, roleNews, rolesOf } from './news.js';
+import { $, formatTime, h } from './dom.js';
+import { describeEvents, fingerprint, memberRoles, roleEvents } from './events.js';
 
 const MOST_EVENTS = 60;
 // The nodes report one after the other, so a change is told once their reports have come to rest.
@@ -24,7 +24,7 @@ export class Story {
 
   /** Keeps the list and the recording for the same page, when it is loaded again. */
   save() {
-    const story = { told: this.told, roles: this.before ? rolesOf(this.before) : undefined };
+    const story = { told: this.told, roles: this.before ? memberRoles(this.before) : undefined };
     try {
       sessionStorage.setItem('story', JSON.stringify({ ...story, lanes: [...this.cluster.recording.lanes] }));
     } catch {
@@ -36,7 +36,7 @@ export class Story {
   tell(text, why = '', kind = '', time = Date.now()) {
     this.told = [...this.told, [text, why, kind, time]].slice(-MOST_EVENTS);
     $('events').prepend(h('li', { class: kind, 'data-time': time },
-      h('time', {}, clock(time)), h('p', {}, text, why && h('small', {}, why))));
+      h('time', {}, formatTime(time)), h('p', {}, text, why && h('small', {}, why))));
     while ($('events').children.length > MOST_EVENTS) {
       $('events').lastChild.remove();
     }
@@ -47,16 +47,16 @@ export class Story {
     if (!known) {
       return;
     }
-    const seen = gist(state);
+    const seen = fingerprint(state);
     if (!this.before) {
-      this.tellAll(this.savedRoles ? roleNews(this.savedRoles, state) : [{
+      this.tellAll(this.savedRoles ? roleEvents(this.savedRoles, state) : [{
         words: 'You have opened this page.',
         why: this.cluster.allowFaults ? 'Write a key, kill the leader or cut a link, and see what the nodes do.' : '',
       }]);
     } else if (seen !== this.seen) {
       this.since ??= Date.now();
       clearTimeout(this.timer);
-      this.timer = setTimeout(() => this.tellAll(news(this.before, this.cluster.state, this.lastLeader)),
+      this.timer = setTimeout(() => this.tellAll(describeEvents(this.before, this.cluster.state, this.lastLeader)),
         Math.min(REST_MS, this.since + LATEST_MS - Date.now()));
     } else if (!this.since) {
       this.before = state;

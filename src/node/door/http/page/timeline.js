@@ -1,12 +1,12 @@
 // Draws the steps of steps.js, with a lane for the client and for each node, and lets the viewer walk through them.
 
 import { CLIENT } from './clients.js';
-import { $, clock, duration, h, put, rem, svg } from './dom.js';
+import { $, formatDuration, formatTime, h, rem, setChildren, svg } from './dom.js';
 import { stateAt } from './replay.js';
 import { Scene } from './scene.js';
-import { FLIGHT, LANDMARKS, landmarksIn, stepsOf } from './steps.js';
+import { ARROW_WIDTH, buildSteps, findLandmarks, LANDMARKS } from './steps.js';
 
-const PLAY_MS = 2000;
+const PLAY_INTERVAL_MS = 2000;
 // The drawing scales with the text: one rem has this many of its units. page.css has TOP and LANE in rem.
 const UNITS_PER_REM = 14;
 const [TOP, LANE, MARK] = [14, 26.25, 18];
@@ -14,10 +14,10 @@ const [TOP, LANE, MARK] = [14, 26.25, 18];
 export class Timeline {
   /** `source` has `recording` and `ids`. `onStep` gets each step's scene and time, or null for the present. */
   constructor(source, onStep) {
-    Object.assign(this, { source, onStep, steps: [], at: -1, paused: false, player: null, restsUntil: 0 });
+    Object.assign(this, { source, onStep, steps: [], at: -1, paused: false, playTimer: null, nextRefresh: 0 });
     $('back').onclick = () => this.go(this.at - 1);
     $('next').onclick = () => this.go(this.at + 1);
-    $('play').onclick = () => (this.player ? this.go(this.at) : this.play());
+    $('play').onclick = () => (this.playTimer ? this.go(this.at) : this.play());
     document.addEventListener('keydown', (event) => {
       const ends = event.target.closest('#timeline') && { Home: 0, End: Infinity };
       const to = { ArrowLeft: this.at - 1, ArrowRight: this.at + 1, ...ends }[event.key];
@@ -26,7 +26,7 @@ export class Timeline {
         this.go(to);
       }
     });
-    put($('landmarks'), Object.keys(LANDMARKS).map((name) =>
+    setChildren($('landmarks'), Object.keys(LANDMARKS).map((name) =>
       h('button', { class: 'quiet', 'data-does': name, hidden: true, onclick: () => this.jump(name) }, name)));
     new ResizeObserver(() => this.scroll()).observe($('lanes'));
   }
@@ -37,9 +37,9 @@ export class Timeline {
     const version = [recording.added, ids].join();
     if (version !== this.version) {
       this.version = version;
-      this.newest = stepsOf(recording.ordered());
+      this.newest = buildSteps(recording.ordered());
       for (const button of $('landmarks').children) {
-        const { length } = landmarksIn(this.newest.steps, button.dataset.does);
+        const { length } = findLandmarks(this.newest.steps, button.dataset.does);
         Object.assign(button, { hidden: length === 0, textContent: button.dataset.does + (length > 1 ? ` ×${length}` : '') });
       }
     }
@@ -52,9 +52,9 @@ export class Timeline {
   /** Like load, but a long recording is redrawn less often, so that the page stays responsive. */
   refresh() {
     const began = Date.now();
-    if (began >= this.restsUntil) {
+    if (began >= this.nextRefresh) {
       this.load();
-      this.restsUntil = began + 5 * (Date.now() - began);
+      this.nextRefresh = began + 5 * (Date.now() - began);
     }
   }
 
@@ -68,13 +68,13 @@ export class Timeline {
 
   /** Goes to the last such step, or from such a step to the one before it. */
   jump(name) {
-    const rank = this.paused ? landmarksIn(this.steps, name).indexOf(this.at) : -1;
+    const rank = this.paused ? findLandmarks(this.steps, name).indexOf(this.at) : -1;
     this.paused = true;
     this.load();
     if (this.steps !== this.newest.steps) {
       this.draw(this.newest);
     }
-    const found = landmarksIn(this.steps, name);
+    const found = findLandmarks(this.steps, name);
     this.go(found[rank - 1] ?? found.at(-1) ?? Infinity);
     // The steps that explain the fate of a write come before it.
     const { end, survived, lost } = this.steps[this.at];
@@ -92,39 +92,39 @@ export class Timeline {
 
   /** From the last step, it plays the last crash again, beginning with the write that was under way. */
   play() {
-    const crash = landmarksIn(this.steps, 'Crash').at(-1) ?? -1;
+    const crash = findLandmarks(this.steps, 'Crash').at(-1) ?? -1;
     const request = this.steps.findLastIndex(({ verb }, i) => verb === 'Request' && i < crash);
     const isOpen = request >= 0 && this.steps.some(({ cause }) => cause === this.steps[crash]);
     this.go(this.at < this.steps.length - 1 ? this.at + 1 : isOpen ? request : crash);
     if (this.at < this.steps.length - 1) {
-      this.player = setTimeout(() => this.play(), PLAY_MS);
+      this.playTimer = setTimeout(() => this.play(), PLAY_INTERVAL_MS);
       $('play').textContent = 'Stop';
     }
   }
 
   stop() {
-    clearTimeout(this.player);
-    this.player = null;
+    clearTimeout(this.playTimer);
+    this.playTimer = null;
     $('play').textContent = 'Play';
   }
 
-  draw({ steps, events, facts, pauses, width }) {
+  draw({ steps, events, catalog, pauses, width }) {
     const ids = [...new Set([...this.source.ids, ...steps.flatMap(({ node, messages }) => [node, ...messages.map(({ to }) => to)])])].filter((id) => id !== CLIENT).sort();
     const lanes = [CLIENT, ...ids];
     const y = (id) => TOP + LANE * (lanes.indexOf(id) + 0.5);
     const height = TOP + LANE * lanes.length;
-    Object.assign(this, { steps, events, context: { ids, facts } });
-    this.arrows = steps.map((step) => svg('g', { class: step.style }, bundled(step.messages).map((message) => arrow(message, y))));
+    Object.assign(this, { steps, events, context: { ids, catalog } });
+    this.arrows = steps.map((step) => svg('g', { class: step.style }, onePerReceiver(step.messages).map((message) => arrow(message, y))));
     this.marks = steps.map(({ node, x, end, style, label, to }, i) => svg('g', { class: `step ${style}`, 'data-node': node, onclick: () => this.go(i) },
       svg('rect', { x, y: y(node) - MARK / 2, width: end - x, height: MARK, rx: to ? MARK / 2 : 2 }),
       svg('text', { x: (x + end) / 2, y: y(node) + 4 }, label)));
     const outages = steps.filter(({ style }) => style === 'crash').map(({ node, end }) => svg('line', {
       class: 'outage', x1: end, x2: steps.find((step) => step.node === node && step.x > end)?.x ?? '100%', y1: y(node), y2: y(node) }));
-    put($('names'), lanes.map((id) => h('li', {}, id === CLIENT ? 'client' : `node ${id}`)));
-    put($('lanes'), svg('svg', { width: `${width / UNITS_PER_REM}rem`, height: `${height / UNITS_PER_REM}rem`, viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: 'xMinYMin', 'aria-hidden': 'true' },
+    setChildren($('names'), lanes.map((id) => h('li', {}, id === CLIENT ? 'client' : `node ${id}`)));
+    setChildren($('lanes'), svg('svg', { width: `${width / UNITS_PER_REM}rem`, height: `${height / UNITS_PER_REM}rem`, viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: 'xMinYMin', 'aria-hidden': 'true' },
       lanes.map((id) => svg('line', { class: 'lane', x2: width + 2000, y1: y(id), y2: y(id) })), outages,
       pauses.map(({ x, seconds }) => svg('g', { class: 'pause' }, svg('line', { x1: x, x2: x, y1: TOP, y2: height }),
-        svg('text', { x, y: TOP - 4 }, seconds < 100 ? duration(seconds) : `${Math.round(seconds / 60)} min`))),
+        svg('text', { x, y: TOP - 4 }, seconds < 100 ? formatDuration(seconds) : `${Math.round(seconds / 60)} min`))),
       this.arrows, this.marks));
   }
 
@@ -141,7 +141,7 @@ export class Timeline {
     $('sentence').setAttribute('aria-live', this.paused ? 'polite' : 'off');
     $('sentence').textContent = step.sentence;
     $('position').textContent = this.paused ? `step ${index + 1} of ${this.steps.length}` : 'live';
-    $('position').title = clock(step.time / 1000);
+    $('position').title = formatTime(step.time / 1000);
     this.scroll();
     if (this.paused) {
       // The last step also shows the hidden events after it.
@@ -155,19 +155,19 @@ export class Timeline {
     const [view, step, scale] = [$('lanes'), this.steps[this.at], rem() / UNITS_PER_REM];
     if (!this.paused) {
       view.scrollLeft = view.scrollWidth;
-    } else if ((step.x - FLIGHT) * scale < view.scrollLeft || (step.end + 2 * FLIGHT) * scale > view.scrollLeft + view.clientWidth) {
+    } else if ((step.x - ARROW_WIDTH) * scale < view.scrollLeft || (step.end + 2 * ARROW_WIDTH) * scale > view.scrollLeft + view.clientWidth) {
       view.scrollLeft = step.end * scale - view.clientWidth / 2;
     }
   }
 }
 
 /** Returns one message for each receiver: the first that has arrived, if any has. */
-const bundled = (messages) => [...new Set(messages.map(({ to }) => to))].map((to) =>
+const onePerReceiver = (messages) => [...new Set(messages.map(({ to }) => to))].map((to) =>
   messages.find((each) => each.to === to && each.arrival) ?? messages.find((each) => each.to === to));
 
 /** A message without a recorded arrival is dashed, and has no head. */
 function arrow({ node, to, end, arrival }, y) {
-  const [x2, y2] = [arrival?.x ?? end + FLIGHT, y(to)];
+  const [x2, y2] = [arrival?.x ?? end + ARROW_WIDTH, y(to)];
   const angle = (Math.atan2(y2 - y(node), x2 - end) * 180) / Math.PI;
   return [svg('line', { class: arrival ? 'arrow' : 'arrow lost', x1: end, y1: y(node), x2, y2 }),
     arrival && svg('path', { d: 'M0 0L-8 -3.2V3.2Z', transform: `translate(${x2} ${y2}) rotate(${angle})` })];

@@ -1,11 +1,11 @@
 // The page of a saved recording. recording.cmake puts this module and its imports into index.html.
 
-import { $, h, put } from './dom.js';
+import { $, h, setChildren } from './dom.js';
 import { Disks } from './disks.js';
 import { showHeadline } from './headline.js';
 import { Recording } from './recording.js';
 import { Ring } from './ring.js';
-import { isRecorded, landmarksIn } from './steps.js';
+import { findLandmarks, isRecorded } from './steps.js';
 import { Timeline } from './timeline.js';
 
 const EARLIER_STEPS = 12;
@@ -28,11 +28,11 @@ function view({ name, ids, events }) {
     showHeadline(scene.headline(), true);
     ring.update(scene);
     disks.update(scene);
-    put($('events'), timeline.steps.slice(Math.max(timeline.at - EARLIER_STEPS, 0), timeline.at).reverse()
+    setChildren($('events'), timeline.steps.slice(Math.max(timeline.at - EARLIER_STEPS, 0), timeline.at).reverse()
       .map(({ sentence }, i) => h('li', {}, h('time', {}, `step ${timeline.at - i}`), h('span', {}, sentence))));
   });
   timeline.load();
-  timeline.go(landmarksIn(timeline.steps, 'Crash').at(-1) ?? 0);
+  timeline.go(findLandmarks(timeline.steps, 'Crash').at(-1) ?? 0);
 }
 
 view(JSON.parse($('data').textContent));

@@ -1,10 +1,10 @@
 // The form beside the ring, which writes a key through a node; and the question before a key is overwritten.
 
-import { $, clock, count, encoded, h, put, shown, shownKey } from './dom.js';
+import { $, formatCount, formatKey, formatTime, formatValue, h, percentEncode, setChildren } from './dom.js';
 
 export const CONDITION_FAILED = 412;  // the status of HTTP
-const SHOWN_TEXT = 300;
-const READ_MS = 2000;
+const MAX_TEXT_LENGTH = 300;
+const READ_TIMEOUT_MS = 2000;
 
 // The second click of a double click would write again, or press a button that the first click has brought up.
 document.addEventListener('click', (event) => {
@@ -18,34 +18,34 @@ document.addEventListener('click', (event) => {
  * Writes a key that the person takes for new, or for unchanged since `revision`. If it has another value, the
  * person is asked, and only the version that the question has shown is replaced. Null: nothing was written.
  */
-export async function putWithCare(cluster, key, body, { node, revision = 0 } = {}) {
+export async function putWithConfirmation(cluster, key, body, { node, revision = 0 } = {}) {
   // Reads first, because a failed condition also takes a block, which would trigger a planned crash.
-  let present = await cluster.ask(`/keys?prefix=${encoded(key)}`, { timeout: READ_MS }, node)
+  let current = await cluster.ask(`/keys?prefix=${percentEncode(key)}`, { timeout: READ_TIMEOUT_MS }, node)
     .then(({ entries }) => entries.find((entry) => entry.key === key) ?? { deleted: true }, () => ({ revision }));
   for (;;) {
-    if (!present.deleted && present.revision !== revision && !await mayReplace(key, present)) {
+    if (!current.deleted && current.revision !== revision && !await confirmReplace(key, current)) {
       return null;
     }
     try {
-      return await cluster.ask(`/put?key=${encoded(key)}&revision=${present.deleted ? 0 : present.revision}`, { method: 'POST', body }, node);
+      return await cluster.ask(`/put?key=${percentEncode(key)}&revision=${current.deleted ? 0 : current.revision}`, { method: 'POST', body }, node);
     } catch (error) {
       if (error.status !== CONDITION_FAILED) {
         throw error;
       }
     }
-    present = (await cluster.ask(`/history?key=${encoded(key)}`, {}, node)).entries[0] ?? { deleted: true };
+    current = (await cluster.ask(`/history?key=${percentEncode(key)}`, {}, node)).entries[0] ?? { deleted: true };
   }
 }
 
-function mayReplace(key, { value, slot }) {
+function confirmReplace(key, { value, slot }) {
   const dialog = $('replace');
   const brief = (text) => h('dd', { class: 'value' }, text);
   if (dialog.open) {
     return false;  // The answer is for the write that has asked.
   }
-  put(dialog,
+  setChildren(dialog,
     h('h2', { id: 'replace-title' }, 'This key exists. Replace its value?'),
-    h('dl', {}, h('dt', {}, 'key'), brief(shownKey(key, SHOWN_TEXT)), h('dt', {}, 'value'), brief(shown(value, SHOWN_TEXT)), h('dt', {}, 'since'), h('dd', {}, `block ${count(slot)}`)),
+    h('dl', {}, h('dt', {}, 'key'), brief(formatKey(key, MAX_TEXT_LENGTH)), h('dt', {}, 'value'), brief(formatValue(value, MAX_TEXT_LENGTH)), h('dt', {}, 'since'), h('dd', {}, `block ${formatCount(slot)}`)),
     h('form', { method: 'dialog', class: 'row' },
       h('button', { value: 'keep', class: 'quiet', autofocus: true }, 'Keep it'), h('button', { value: 'replace' }, 'Replace it')));
   dialog.returnValue = '';
@@ -85,7 +85,7 @@ export class WriteForm {
     if (ids.join() !== this.ids) {
       this.ids = ids.join();
       const chosen = $('write-node').value;
-      put($('write-node'), h('option', { value: '' }, 'any node'), ids.map((id) => h('option', { value: id, selected: id === chosen }, `node ${id}`)));
+      setChildren($('write-node'), h('option', { value: '' }, 'any node'), ids.map((id) => h('option', { value: id, selected: id === chosen }, `node ${id}`)));
     }
   }
 
@@ -93,27 +93,27 @@ export class WriteForm {
     const node = this.cluster.nodes.get(Number($('write-node').value)) || this.cluster.voice;
     this.sent += 1;
     const { sent } = this;
-    const say = (words, kind = '') => {
+    const showStatus = (message, kind = '') => {
       if (sent === this.sent) {
-        put($('written'), h('time', {}, clock(Date.now())), ' ', h('span', { class: kind }, words));
+        setChildren($('written'), h('time', {}, formatTime(Date.now())), ' ', h('span', { class: kind }, message));
       }
     };
     if (!node || !node.up) {
-      say(`${node ? `Node ${node.id} does not answer` : 'No node answers'}, so nothing was sent.`, 'bad');
+      showStatus(`${node ? `Node ${node.id} does not answer` : 'No node answers'}, so nothing was sent.`, 'bad');
       return;
     }
-    say(`Writing through node ${node.id} …`);
+    showStatus(`Writing through node ${node.id} …`);
     await earlier;
     try {
-      const done = await putWithCare(this.cluster, key, value, { node, revision: this.written.get(key) });
-      if (done) {
-        this.written.set(key, done.revision);
-        say(`Node ${node.id} answered: decided in block ${count(done.slot)}.`, 'good');
+      const reply = await putWithConfirmation(this.cluster, key, value, { node, revision: this.written.get(key) });
+      if (reply) {
+        this.written.set(key, reply.revision);
+        showStatus(`Node ${node.id} answered: decided in block ${formatCount(reply.slot)}.`, 'good');
       } else {
-        say('The key keeps its value.');
+        showStatus('The key keeps its value.');
       }
     } catch (error) {
-      say(error.status && !error.isUnknown ? `Node ${node.id} answered: ${error.message}` : error.message, 'bad');
+      showStatus(error.status && !error.isUnknown ? `Node ${node.id} answered: ${error.message}` : error.message, 'bad');
     }
   }
 }

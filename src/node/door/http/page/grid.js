@@ -1,66 +1,66 @@
 // The rows of the grid of disks: which block each node holds in each recent slot. Pure.
 
-import { count, listed, nodes, shortened, shown, slots } from './dom.js';
+import { formatCount, formatList, formatNodes, formatSlots, formatValue, truncate } from './dom.js';
 
 /**
  * Returns the `width` newest slots and a row for each node of cluster.js. `chain` maps slots to decided blocks.
  * A cell's state is 'empty', 'accepted', 'decided', 'pruned', or 'unknown' if the node has not confirmed that
  * the block is on its disk. Its `variant` is above 0 if the slot has another block with a better claim.
  */
-export function gridOf(all, chain, width) {
-  const rows = all.map(({ id, up, now, undecided = [], directory }) => {
+export function buildGrid(nodes, chain, width) {
+  const rows = nodes.map(({ id, up, now, undecided = [], directory }) => {
     const stored = !up && Number.isInteger(directory?.tip) ? directory : null;
-    return { id, source: up ? 'node' : stored ? 'directory' : 'last report', facts: stored ?? now, blocks: stored?.blocks ?? undecided,
+    return { id, source: up ? 'node' : stored ? 'directory' : 'last report', disk: stored ?? now, blocks: stored?.blocks ?? undecided,
       problem: up ? null : directory?.problems[0], cells: [] };
   });
-  const first = Math.max(1, ...rows.map(({ facts }) => (facts?.tip ?? 0) - width + 1));
+  const first = Math.max(1, ...rows.map(({ disk }) => (disk?.tip ?? 0) - width + 1));
   const columns = Array.from({ length: width }, (_, i) => first + i);
   for (const slot of columns) {
-    const cells = rows.map((row) => cellOf(row, slot, chain));
+    const cells = rows.map((row) => buildCell(row, slot, chain));
     const held = cells.filter(({ block }) => block).sort((a, b) => b.round - a.round).map(({ block }) => block);
     const hashes = [...new Set([chain.get(slot), ...held].filter(Boolean).map(({ hash }) => hash))];
     cells.forEach((cell, i) => rows[i].cells.push({ ...cell, slot, variant: Math.max(hashes.indexOf(cell.block?.hash), 0) }));
   }
-  return { shown: columns, rows };
+  return { slots: columns, rows };
 }
 
 /** Gives a block of a stopped node's directory the `requests` of a summary. */
-export function summaryOf({ first_request: request, ...block }) {
-  const quoted = (bytes) => JSON.stringify(shortened(shown(bytes), 60));
+export function summarizeStoredBlock({ first_request: request, ...block }) {
+  const quoted = (bytes) => JSON.stringify(truncate(formatValue(bytes), 60));
   const put = request?.op === 'put' ? { put: request.key, value: request.value } : request?.value?.then?.length === 1 && request.value.then[0];
   return !request?.op ? block : { ...block, requests: [put?.put ? { op: 'put', key: quoted(put.put), value: quoted(put.value ?? '') } : { op: request.op, key: quoted(request.key) }] };
 }
 
-function cellOf({ source, facts, blocks }, slot, chain) {
-  if (!facts || slot > facts.tip || slot < facts.base) {
-    return { state: !facts ? 'unknown' : slot < facts.base ? 'pruned' : source === 'last report' ? 'unknown' : 'empty' };
+function buildCell({ source, disk, blocks }, slot, chain) {
+  if (!disk || slot > disk.tip || slot < disk.base) {
+    return { state: !disk ? 'unknown' : slot < disk.base ? 'pruned' : source === 'last report' ? 'unknown' : 'empty' };
   }
-  const round = parseInt(facts.accepted, 10) || 0;
+  const round = parseInt(disk.accepted, 10) || 0;
   // A node applies a block only when its own disk has it.
-  if (source !== 'directory' && slot <= facts.applied) {
+  if (source !== 'directory' && slot <= disk.applied) {
     return { state: 'decided', block: chain.get(slot), round };
   }
   const stored = blocks.find((each) => each.slot === slot && each.hash);
   const block = stored && stored.hash === chain.get(slot)?.hash ? chain.get(slot) : stored;
-  return { state: !block ? 'unknown' : slot <= facts.decided ? 'decided' : 'accepted', block, round };
+  return { state: !block ? 'unknown' : slot <= disk.decided ? 'decided' : 'accepted', block, round };
 }
 
 /** Explains the most notable thing in the grid. Of the nodes that are down, the selected node comes first. */
-export function captionOf({ rows }, selected) {
-  const silent = rows.filter(({ source, facts, problem }) => source !== 'node' && (facts || problem));
+export function gridCaption({ rows }, selected) {
+  const silent = rows.filter(({ source, disk, problem }) => source !== 'node' && (disk || problem));
   const row = silent.find(({ id }) => id === selected) ?? silent[0];
   if (row?.problem) {
     return `Node ${row.id}'s directory: ${row.problem}`;
   }
   if (row) {
-    const { promised, decided, tip } = row.facts;
-    return `Node ${row.id}'s ${row.source} shows that it had ${listed([promised ? `promised ballot ${promised}` : 'promised nothing',
-      tip > decided ? `accepted ${slots(decided + 1, tip)}, with no decision stored` : `stored the decided blocks up to slot ${count(tip)}`])}.${
+    const { promised, decided, tip } = row.disk;
+    return `Node ${row.id}'s ${row.source} shows that it had ${formatList([promised ? `promised ballot ${promised}` : 'promised nothing',
+      tip > decided ? `accepted ${formatSlots(decided + 1, tip)}, with no decision stored` : `stored the decided blocks up to slot ${formatCount(tip)}`])}.${
       row.cells.some(({ variant }) => variant > 0) ? ' ≠: its peers have another block.' : ''}`;
   }
-  const having = (test) => rows.filter(({ cells }) => cells.some(test)).map(({ id }) => id);
-  const rivals = having(({ variant }) => variant > 0);
-  const ballot = rows.find(({ facts }) => facts?.promised)?.facts.promised;
-  return rivals.length > 0 ? `Only one block can be decided in a slot: ≠ marks a competing block at ${nodes(rivals)}.`
+  const idsWithCell = (test) => rows.filter(({ cells }) => cells.some(test)).map(({ id }) => id);
+  const rivals = idsWithCell(({ variant }) => variant > 0);
+  const ballot = rows.find(({ disk }) => disk?.promised)?.disk.promised;
+  return rivals.length > 0 ? `Only one block can be decided in a slot: ≠ marks a competing block at ${formatNodes(rivals)}.`
     : `${ballot ? `Ballot ${ballot} is round ${ballot.replace('.', ' of node ')}. ` : ''}A block is decided once a majority has synced it and reported that to the leader.`;
 }

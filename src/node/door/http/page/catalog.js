@@ -1,9 +1,9 @@
 // What a whole recording shows about requests and blocks. Pure. A request is identified by its ID, and a block by its hash.
 
 const HASH_DIGITS = 12;
-export const hashOf = ({ hash }) => hash.slice(0, HASH_DIGITS);
+export const hashPrefix = ({ hash }) => hash.slice(0, HASH_DIGITS);
 
-export class Facts {
+export class Catalog {
   constructor(events) {
     this.requests = new Map();  // by ID
     this.blocks = new Map();  // by hash
@@ -20,7 +20,7 @@ export class Facts {
         this.unchanged.add(`${id} ${slot}`);
       }
       for (const block of blocks.filter(({ hash }) => hash)) {
-        const hash = hashOf(block);
+        const hash = hashPrefix(block);
         this.blocks.set(hash, { ids: [], ...this.blocks.get(hash), ...block, hash });
         if (block.slot <= (verb === 'decided' ? slot : decided)) {
           this.chain.set(block.slot, hash);
@@ -36,12 +36,12 @@ export class Facts {
   changedNothing(id, slot) { return this.unchanged.has(`${id} ${slot}`); }
 
   /** Returns a summary of the block. It has `requests` only if the first request is recorded, or is the cluster's own. */
-  blockOf(hash) {
+  summarizeBlock(hash) {
     const block = this.blocks.get(hash);
     const first = block?.op ? { op: block.op, key: '""' } : this.requests.get(block?.ids[0]);
     return block && { ...block, requests: first && [first], unchanged: this.changedNothing(block.ids[0], block.slot) };
   }
 
   /** Returns the slot of a decided block with this request, if the recording shows one. */
-  slotOf(id) { return [...this.decided].map((hash) => this.blocks.get(hash)).find(({ ids }) => ids.includes(id))?.slot; }
+  findDecidedSlot(id) { return [...this.decided].map((hash) => this.blocks.get(hash)).find(({ ids }) => ids.includes(id))?.slot; }
 }
