@@ -1,6 +1,6 @@
 #pragma once
-// The user's processes in one run of a crash test: the services, and in the foreground the set-up, the
-// command or the check. A service that exits is started again, as a supervisor would do.
+// Runs the user's processes in one run of a crash test: the services, and one foreground process
+// (the set-up, the command or the check). A service that exits is restarted.
 
 #include <optional>
 #include <string>
@@ -13,43 +13,43 @@
 
 namespace cairn::cli {
 
-/// Stands for the exit code of a command that has timed out.
+/// The exit code that is reported for a process that timed out.
 inline constexpr int kNoExitCode = -1;
-// The files in a run's folder that have the standard output and error of the processes.
+// The files in a run's folder that receive each process's standard output and error.
 inline constexpr char kSetupOutput[] = "/setup.log";
 inline constexpr char kCommandOutput[] = "/output.log";
 inline constexpr char kCheckOutput[] = "/check.log";
 [[nodiscard]] std::string ServiceOutput(std::size_t index);
 
-/// Requires: CatchEnd.
+/// Requires: CatchInterrupts has been called.
 class Application {
  public:
   explicit Application(std::string folder) : folder_(std::move(folder)) {}
 
-  /// Starts the foreground process, which is ended at `deadline`. Requires: none is running.
+  /// Starts the foreground process, which is terminated at `deadline`. Requires: none is running.
   Status Start(const std::vector<std::string>& words, const char* output, Micros deadline);
-  /// The time in which the deadline is suspended does not count toward it.
+  /// Stops the foreground process's timeout from running until ResumeDeadline.
   void SuspendDeadline();
   void ResumeDeadline();
-  /// Adds a shell command that Poll keeps running. After SIGTERM it has `grace` to end.
+  /// Adds a shell command that Poll keeps running. After SIGTERM it has `grace` to exit.
   void AddService(const std::string& command, Micros grace);
-  /// Sends SIGTERM to the services, and restarts them no more.
+  /// Sends SIGTERM to the services, and stops restarting them.
   void StopServices();
-  /// Sends SIGKILL to the services, or to the foreground process if there are none. The services stay down
-  /// until RestartServices.
+  /// Sends SIGKILL to the services, or to the foreground process if there are none. The services
+  /// stay down until RestartServices.
   void Kill();
   void RestartServices() { are_services_stopped_ = aborted_at_.has_value(); }
-  /// Ends all processes: with SIGTERM, and a second later with SIGKILL.
+  /// Sends SIGTERM to all processes. A call at least a second after the first also calls Kill.
   void Abort();
 
-  /// Collects the processes that have ended, and starts services. Fails after Ctrl-C or a similar signal.
+  /// Reaps exited processes, and starts services. Returns an error after an interrupt signal.
   Status Poll();
 
   [[nodiscard]] bool is_running() const { return foreground_.has_value(); }
   [[nodiscard]] bool has_running_service() const;
-  /// Of the last foreground process.
+  /// Returns the exit code of the last foreground process.
   [[nodiscard]] int exit_code() const { return exit_code_; }
-  /// The exit code of the last service that has ended by itself since the last call.
+  /// Returns the exit code of the last service that exited by itself since the previous call.
   [[nodiscard]] std::optional<int> TakeServiceExit() { return std::exchange(service_exit_, {}); }
 
  private:
@@ -62,7 +62,7 @@ class Application {
 
   Status Spawn(const std::vector<std::string>& words, const std::string& output, Micros deadline,
                Micros grace, std::optional<SupervisedCommand>* process) const;
-  /// Returns the exit code once, and resets the process then.
+  /// If the process has exited, resets `process` and returns the exit code.
   std::optional<int> Collect(std::optional<SupervisedCommand>* process);
 
   const std::string folder_;

@@ -12,7 +12,7 @@ namespace cairn::cli {
 const CallRecord* CallLog::Add(CallRecord record) {
   if (record.id() <= last_id_) {
     if (const auto known = indexes_.find(record.id()); known != indexes_.end()) {
-      record.clear_leases();  // The log has corrected it.
+      record.clear_leases();  // Keep the count that was corrected below.
       run_->mutable_calls(known->second)->MergeFrom(record);
     }
     return nullptr;

@@ -1,5 +1,5 @@
 #pragma once
-// The calls of the application in one run of a crash test, with notes between them.
+// Records the application's calls in one run of a crash test, along with the test's own notes.
 
 #include <array>
 #include <cstdint>
@@ -15,23 +15,24 @@ namespace cairn::cli {
 
 class CallLog {
  public:
-  /// Appends to `run`, which must outlive this object. `has_prefix`: the user has passed --prefix.
+  /// Appends to `run`, which must outlive this object. `has_prefix` is true with --prefix.
   CallLog(CrashRun* run, bool has_prefix) : run_(run), has_prefix_(has_prefix) {}
 
-  /// Adds a new call and numbers it, or adds the outcome of a known one. Returns the call if it is new.
+  /// Appends a new call and returns it, or returns null if the call is dropped. For a known call,
+  /// merges the outcome and returns null. Numbers the calls that may be crash points.
   const CallRecord* Add(CallRecord record);
   void AddNote(const std::string& text);
-  /// Calls from now on come after this --begin; 0: they are outside the marks.
+  /// Tags later calls with the number of this --begin; 0 means outside the marks.
   void SetMark(std::uint32_t mark);
-  /// A restarted node counts its records from the start.
+  /// Forgets the record ids, because a restarted node numbers its records from the start.
   void NoteRestart();
 
-  /// The newest record of the node's present process.
+  /// Returns the id of the newest record from the node's current process.
   [[nodiscard]] std::uint64_t last_id() const { return last_id_; }
   [[nodiscard]] std::uint32_t mark() const { return mark_; }
 
-  bool is_open = false;  ///< Otherwise new calls are dropped, as are those of the set-up.
-  /// Long leases of the set-up, which no fault ends unless the application renews them.
+  bool is_open = false;  ///< While false, as during the set-up, new calls are dropped.
+  /// Long leases from the set-up. Faults leave them alone unless the application renews them.
   std::set<api::LeaseId> spared_leases;
 
  private:
@@ -44,8 +45,8 @@ class CallLog {
   std::array<std::uint32_t, crashtest::CallKind_ARRAYSIZE> counts_{};
   std::map<std::uint64_t, int> indexes_;  // From a record's id to its index in the run.
   std::unordered_set<std::uint64_t> requests_;
-  std::set<api::LeaseId> attached_leases_;  // They have had a key under the prefix.
-  std::set<api::LeaseId> renewed_leases_;   // Since the last mark.
+  std::set<api::LeaseId> attached_leases_;  // Leases that have had a key under the prefix.
+  std::set<api::LeaseId> renewed_leases_;   // Leases renewed since the last mark.
 };
 
 }  // namespace cairn::cli

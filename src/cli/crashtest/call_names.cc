@@ -9,12 +9,12 @@ namespace cairn::cli {
 namespace {
 
 constexpr std::string_view kAnyText = "**";
-/// Each name of one run is compared with each of the other, so their number is bounded.
+/// Bounds the comparison of two runs' names, which takes quadratic time.
 constexpr std::size_t kMaxComparedNames = 1000;
 
 bool IsAlphanumeric(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; }
 
-/// Replaces the words in which two names differ. Returns "" if their operations differ.
+/// Replaces the words in which two names differ by `**`. Returns "" if their operations differ.
 std::string CommonPattern(std::string_view a, std::string_view b) {
   auto begin = static_cast<std::size_t>(std::ranges::mismatch(a, b).in1 - a.begin());
   if (a.substr(0, begin).find('"') == std::string_view::npos) {
@@ -92,7 +92,7 @@ CallNames::CallNames(const std::set<std::string>& first, const std::set<std::str
   std::ranges::set_intersection(first, second, std::inserter(in_both_runs_, in_both_runs_.end()));
   const std::vector<std::string> only_first = NamesOnlyIn(first, second);
   const std::vector<std::string> only_second = NamesOnlyIn(second, first);
-  // Both runs must agree on a pattern. Otherwise any random key would stand in for a missing call.
+  // Both runs must agree on a pattern, or any random key could be mistaken for a missing call.
   std::ranges::set_intersection(ClosestPatterns(only_first, only_second),
                                 ClosestPatterns(only_second, only_first),
                                 std::back_inserter(patterns_));

@@ -8,12 +8,13 @@
 namespace cairn::cli {
 
 enum class TableDetail : std::uint8_t {
-  kCalls,  ///< The calls under the prefix around the point, and the keep-alives that were late or failed.
-  kEvents,  ///< Also the events that watches have received.
+  kCalls,   ///< Calls under the prefix, and late or failed keep-alives.
+  kEvents,  ///< Also the events that watches received.
   kAll,     ///< Everything from the start of the command.
 };
 
-/// Lists calls with their times and outcomes. Equal calls in a row share a line.
+/// Lists calls with their times and outcomes. Consecutive equal calls share a line. Except with
+/// kAll, lists only the calls around the point.
 [[nodiscard]] std::string CallTable(const CrashRun& run, int endpoints, TableDetail detail);
 
 }  // namespace cairn::cli

@@ -1,5 +1,6 @@
 #pragma once
-// The faults of a crash test, and the points at which it injects them.
+// Defines the faults of a crash test, and plans the crash points. A crash point is one fault at one
+// call of the application.
 
 #include <cstdint>
 #include <memory>
@@ -28,9 +29,9 @@ enum class Fault : std::uint8_t {
   kLateWatch,
   kOutage,
   kStale,
-  // These need three endpoints.
+  // The faults from here on need three endpoints.
   kLate,
-  // These two fail most applications that keep their library's defaults, so `all` leaves them out.
+  // `all` omits these two, because they fail most applications that keep their library's defaults.
   kOvertake,
   kFreeze,
 };
@@ -38,59 +39,60 @@ enum class Fault : std::uint8_t {
 struct FaultRow {
   Fault fault;
   const char* name;
-  std::vector<CallKind> kinds;  ///< A point without a call's name counts calls of the first kind.
-  bool allows_failure;          ///< See crashtest::Run.
-  const char* effect;           ///< For the line of a point.
-  const char* needs;            ///< The calls at which it applies.
+  std::vector<CallKind> kinds;  ///< A point without a call name counts the first kind.
+  bool allows_failure;          ///< A correct command may exit with an error.
+  const char* effect;           ///< A short phrase for the title of a point.
+  const char* needs;            ///< Describes the calls to which the fault applies.
   const char* sentence;
 };
 
 [[nodiscard]] const std::vector<FaultRow>& FaultRows();
 [[nodiscard]] const FaultRow& RowOf(Fault fault);
 [[nodiscard]] std::vector<std::string> NamesOf(const std::set<Fault>& faults);
-/// Returns "write", "read", "watch", "keep-alive", or "" if the kind is no call.
+/// Returns "write", "read", "watch" or "keep-alive", or "" if the kind is not a call.
 [[nodiscard]] std::string NameOf(CallKind kind);
 [[nodiscard]] bool AppliesTo(Fault fault, const CallRecord& call);
 
-/// What the runs without a fault have shown.
+/// Observations from the two runs without a fault.
 struct Baseline {
   CallNames names;
-  bool has_failed_write = false;  ///< As after a conflict, so other runs may make fewer writes.
+  bool has_failed_write = false;  ///< Suggests a conflict, so other runs may make fewer writes.
   std::uint32_t ended_leases = 0;
 };
 
 struct CrashPoint {
   Fault fault = Fault::kBefore;
   CallKind kind = crashtest::WRITE;
-  std::uint32_t number = 0;  ///< Of the call in the first run; 0: a run without a fault.
-  /// Threads and timers reorder calls between runs. So the point is at this occurrence of the call's name, or
-  /// at the next one to which the fault applies. Without a name, all calls of the kind count.
+  std::uint32_t number = 0;  ///< The call's number in the first run; 0 means no fault.
+  /// Threads and timers reorder calls between runs, so the point is the call with this name and
+  /// `occurrence`, or the next such call to which the fault applies. If empty, all calls of `kind`
+  /// count.
   std::string name = {};
   std::uint32_t occurrence = 0;
-  std::uint32_t mark = 0;  ///< Only calls after this --begin count; 0: all do.
-  std::shared_ptr<const Baseline> baseline = nullptr;  ///< Null if the user has named the point.
+  std::uint32_t mark = 0;  ///< Only calls after this --begin count; 0 means all calls.
+  std::shared_ptr<const Baseline> baseline = nullptr;  ///< Null with --point.
 
   /// Returns true if the call counts toward `occurrence`.
   [[nodiscard]] bool Counts(const CallRecord& call) const;
 };
 
-/// Parses a list such as "before,lease". `all` includes `kill` only with a check, and `late` only with three
-/// endpoints.
+/// Parses a list such as "before,lease". `all` includes `kill` only with a check, `late` only with
+/// three endpoints, and never `overtake` or `freeze`.
 [[nodiscard]] Result<std::set<Fault>> ParseFaults(const std::string& list, bool has_check,
                                                   bool has_three_endpoints);
-/// Parses a point such as "2:after".
+/// Parses a point such as "2:after". `name` and `mark` are the values of --call and --mark.
 [[nodiscard]] Result<CrashPoint> ParseCrashPoint(const std::string& word, const std::string& name,
                                                  std::uint32_t mark);
 
 struct CrashPlan {
   std::vector<CrashPoint> points;  ///< In the order of the calls.
   std::size_t possible = 0;        ///< The number of points before sampling.
-  std::size_t repeated = 0;        ///< The further points that `all_calls` would add.
+  std::size_t repeated = 0;        ///< The number of points that `all_calls` would add.
   std::set<Fault> not_applicable;
 };
 
-/// Returns the points at the calls of `first`. Both runs had no fault. A fault with more than 100 points gets
-/// an even sample that includes its first and its last point.
+/// Plans the points for the calls of `first`; both runs must be without a fault. A fault with more
+/// than 100 points gets an even sample that includes its first and last point.
 [[nodiscard]] CrashPlan PlanCrashPoints(const CrashRun& first, const CrashRun& second,
                                         const std::set<Fault>& faults, bool all_calls);
 

@@ -20,7 +20,7 @@ constexpr std::size_t kOutputLines = 12;
 constexpr std::size_t kOutputLineBytes = 300;
 constexpr std::streamoff kOutputTailBytes = 16 * 1024;
 
-/// Quotes a word for any POSIX shell. printf produces the bytes that a terminal would obey or hide, except
+/// Quotes an argument for any POSIX shell. Unprintable bytes are written as calls of printf, except
 /// newlines, which command substitution would drop.
 std::string CommandWord(const std::string& word) {
   std::string joined = word;
@@ -143,7 +143,7 @@ std::string ResultText(Verdict verdict, const CrashPoint& point, const CrashRun&
                      text::Plural(made, counted.c_str(), counted == "watch" ? "es" : "s"));
 }
 
-/// Returns the last line that the failed check, or else the command, has printed.
+/// Returns the last line that the check printed if it failed, or else the command's last line.
 std::string LastLineOfFailure(const CrashRun& run, const std::string& folder) {
   const std::string lines =
       LastLinesOf(folder + (run.check_exit_code() != 0 ? kCheckOutput : kCommandOutput));
@@ -210,7 +210,7 @@ PointReport ReportPoint(const RunOptions& options, const CrashPoint& point, cons
     report.details = Details(options, point, run, folder);
     report.summary = fmt::format("  output: {}{}\n  repeat it with: {}\n", text::Printable(folder),
                                  kCommandOutput, PointOptions(point));
-    // A command beside a service only observes it, so its output does not tell two causes apart.
+    // With a service the command only observes, so equal output need not mean the same cause.
     const std::string last_line = LastLineOfFailure(run, folder);
     report.symptom = last_line.empty()
                          ? ""

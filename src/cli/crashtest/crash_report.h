@@ -19,10 +19,10 @@ struct PointReport {
   bool is_injected = false;
   Verdict verdict = Verdict::kPassed;
   std::string title;    ///< The call and the fault.
-  std::string result;   ///< As in "FAILED (exit 1)".
+  std::string result;   ///< For example, "FAILED (exit 1)".
   std::string details;  ///< Indented lines that explain a failure; empty if there is none.
   std::string summary;  ///< Replaces the details if an earlier failure has the same symptom.
-  std::string symptom;  ///< The fault and how the output ends; empty if there is no output.
+  std::string symptom;  ///< The fault and the last line of output; empty without output.
   std::string test_name;
   Micros took = 0;
   text::Json json;
@@ -30,7 +30,7 @@ struct PointReport {
   [[nodiscard]] bool is_failure() const { return verdict > Verdict::kSkipped; }
 };
 
-/// `folder` has the files of the run. After a failure it also gets the table of all calls.
+/// Reads the run's output from `folder`. After a failure, also writes calls.log there.
 [[nodiscard]] PointReport ReportPoint(const RunOptions& options, const CrashPoint& point,
                                       const CrashRun& run, const std::string& folder);
 
@@ -40,7 +40,7 @@ struct PointReport {
 /// Returns the last lines of each service's output, under a heading.
 [[nodiscard]] std::string OutputOfServices(const RunOptions& options, const std::string& folder);
 
-/// Quotes the words for any POSIX shell.
+/// Joins the arguments, quoted for any POSIX shell.
 [[nodiscard]] std::string CommandText(const std::vector<std::string>& command);
 
 }  // namespace cairn::cli

@@ -57,7 +57,8 @@ class FaultRun {
     for (const std::string& service : options_.services) {
       driver_.application.AddService(service, stop_time());
     }
-    driver_.may_service_exit = point_.baseline != nullptr;  // That has shown that it can run.
+    // The baseline showed that the services can run.
+    driver_.may_service_exit = point_.baseline != nullptr;
     driver_.StartCommand();
     if (!is_baseline() && HoldPoint()) {
       run_.set_is_reached(true);
@@ -77,7 +78,7 @@ class FaultRun {
         point_.baseline != nullptr && run_.ended_leases() > point_.baseline->ended_leases;
     run_.set_allows_failure(run_.is_reached() && !run_.is_failover() &&
                             (RowOf(point_.fault).allows_failure || has_lost_lease));
-    // After a fault, the table of a failure also shows what the services do during the check.
+    // After a fault, keep recording, so that a failure shows the services' calls during the check.
     driver_.log.is_open = run_.is_reached() && !options_.services.empty();
     if (driver_.log.is_open && !options_.check.empty()) {
       AwaitRenewals(healed);
@@ -85,8 +86,8 @@ class FaultRun {
     }
   }
 
-  /// A service that has stopped its keep-alives looks healthy until its lease expires. So this waits until
-  /// each lease that was renewed before the call with the index `healed` is renewed again, or has ended.
+  /// Waits until each lease that was renewed before the call at `healed_index` is renewed again or
+  /// ends. A service that has stopped its keep-alives looks healthy until its lease expires.
   void AwaitRenewals(int healed) {
     std::set<api::LeaseId> present;
     for (const api::LeaseState& lease : driver_.Leases()) {
@@ -103,15 +104,15 @@ class FaultRun {
             present.contains(call.lease())) {
           doubtful.insert(call.lease());
         } else {
-          doubtful.erase(call.lease());  // It is renewed, revoked or has expired.
+          doubtful.erase(call.lease());  // Renewed, revoked or expired.
         }
       }
       return doubtful.empty();
     });
   }
 
-  /// Releases calls until the point's call arrives, and makes that the node's target. Returns false if it
-  /// does not arrive, or if the fault does not apply to it.
+  /// Releases calls until the point's call arrives, and makes it the target of the interception.
+  /// Returns false if the call does not arrive, or if the fault does not apply to it.
   bool HoldPoint() {
     int next = 0;
     const auto has_candidate = [&] {
@@ -184,7 +185,7 @@ class FaultRun {
     driver_.PollUntil([this] { return !driver_.application.has_running_service(); });
     run_.set_has_killed_service(is_baseline() && !sizes.empty() &&
                                 system::MonotonicNow() >= began + stop_time());
-    // The lines of this shutdown would hide those that explain a failure.
+    // Drop the output of the shutdown, which would hide the lines that explain a failure.
     for (std::size_t i = 0; i < sizes.size() && !run_.has_killed_service(); ++i) {
       std::filesystem::resize_file(folder_ + ServiceOutput(i), sizes[i], ignored);
     }

@@ -1,5 +1,6 @@
 #pragma once
-// One run of a crash test: a new cluster, the set-up, the application with one injected fault, and the check.
+// Executes one run of a crash test: starts a new cluster, then runs the set-up, the application
+// with one injected fault, and the check.
 
 #include <string>
 
@@ -9,10 +10,10 @@
 
 namespace cairn::cli {
 
-/// Replaces `folder`, and leaves the cluster's data and all output there. Leaves no process behind.
-/// `is_variant` selects the second form of the fault: `after` cuts the connections and leaves the node running,
-/// `kill` leaves the leases, and `lease` revokes them at once.
-/// Requires: CatchEnd, and no other thread, because it sets environment variables.
+/// Recreates `folder`, and leaves the cluster's data and all output there, but no process running.
+/// `is_variant` selects the fault's second form: `after` cuts the connections and leaves the node
+/// running, `kill` keeps the leases, and `lease` revokes them at once. Sets environment variables.
+/// Requires: CatchInterrupts has been called, and the process has a single thread.
 [[nodiscard]] CrashRun RunWithFault(const RunOptions& options, const CrashPoint& point,
                                     bool is_variant, const std::string& folder);
 

@@ -57,8 +57,8 @@ void Discard(const std::string& folder) {
   std::filesystem::remove_all(folder, ignored);
 }
 
-/// Returns a usage error that ends with the output in this file of the folder, and that of the services.
-/// Deletes the folder if there is none.
+/// Returns kUsage with `problem`, the tail of `file` in `folder`, and the output of the services.
+/// Deletes the folder if there is no output.
 Status ProblemWithOutput(const std::string& problem, const std::string& folder,
                          const std::string& file, const std::string& services = "") {
   const std::string lines = LastLinesOf(folder + file) + services;
@@ -73,7 +73,6 @@ std::size_t CountCalls(const CrashRun& run, CallKind kind) {
   return static_cast<std::size_t>(std::ranges::count(run.calls(), kind, &CallRecord::kind));
 }
 
-/// Returns roughly how long a fault waits.
 Micros WaitOf(Fault fault, const RunOptions& options) {
   switch (fault) {
     case Fault::kBefore:
@@ -114,16 +113,17 @@ class Crashtest {
   Crashtest(CrashtestOptions options, Streams streams)
       : options_(std::move(options)), streams_(std::move(streams)) {}
 
-  /// Returns the exit code. After Ctrl-C it ends the process by that signal, so that a calling script stops too.
+  /// Returns the exit code. After an interrupt, re-raises the signal, so that a calling script
+  /// stops too.
   int Main() {
     CatchEnd();
-    std::signal(SIGCHLD, SIG_DFL);  // If it is ignored, exit codes are lost.
+    std::signal(SIGCHLD, SIG_DFL);  // Ignoring SIGCHLD would lose the exit codes.
     Status status = Prepare();
     status = status.ok() ? TestAll() : status;
     ::rmdir(root_.c_str());  // This fails if a run was kept.
     const bool is_complete = status.ok();
     status = is_complete ? Outcome() : status;
-    // Failed points explain the status, unless the test has stopped early.
+    // If the test ran to its end, failed points explain the status, so JUnit needs no error case.
     const bool is_error = !is_complete || std::ranges::none_of(reports_, &PointReport::is_failure);
     const Status written = WriteJUnit(is_error ? status.message() : "", /*is_final=*/true);
     status = is_complete && !written.ok() ? written : status;
@@ -231,8 +231,9 @@ class Crashtest {
     return runner_->Test(run, plan_.points, take);
   }
 
-  /// Runs the command and the check once without the services. If that makes no difference, no point could
-  /// test them. In a sound test this run fails or waits, so it gets only the time of an ordinary run.
+  /// Runs the command and the check once without the services. If that makes no difference, no
+  /// point could test the services. In a correct test this run fails or hangs, so its timeout is
+  /// only about the duration of a normal run.
   Status CheckServicesMatter() {
     RunOptions alone = options_.run;
     alone.services.clear();
@@ -298,7 +299,7 @@ class Crashtest {
                : fmt::format("fails{} (exit {}); it must pass on a new cluster", when, exit_code);
   }
 
-  /// Returns why a run without a fault gives no test, or "".
+  /// Returns why this run without a fault can't serve as a baseline, or "" if it can.
   [[nodiscard]] std::string ProblemOfCommand(const CrashRun& run) const {
     if (CountCalls(run, crashtest::WRITE) >= kMaxCountedWrites) {
       return "makes " + text::CountText(kMaxCountedWrites) +
@@ -471,10 +472,10 @@ class Crashtest {
   CrashtestOptions options_;
   Streams streams_;
   std::set<Fault> faults_;
-  std::map<Fault, std::string> untried_;  // With the way to try each.
+  std::map<Fault, std::string> untried_;  // Each with the flag that enables it.
   std::string root_;                      // Holds one folder for each run.
   std::optional<PointRunner> runner_;
-  std::optional<CrashRun> first_run_;  // Until the points are planned.
+  std::optional<CrashRun> first_run_;  // Kept until the points are planned.
   CrashPlan plan_;
   std::vector<PointReport> reports_;
   text::Json json_ = {{"writes", nullptr},

@@ -1,5 +1,5 @@
 #pragma once
-// `cairn crashtest`: runs an application through a fault at each of its calls.
+// Defines `cairn crashtest`, which tests an application by injecting a fault at each of its calls.
 
 #include "cli/verb.h"
 

@@ -29,7 +29,7 @@ using SharedSocket = std::shared_ptr<storage::FileDescriptor>;
 
 constexpr std::string_view kListenFlag = "--listen-client-urls=http://";
 
-/// Copies until either side closes, and then ends the connection in both directions.
+/// Copies bytes until either side closes, and then shuts down both sockets.
 void CopyBytes(const SharedSocket& from, const SharedSocket& to) {
   std::array<char, 16384> buffer{};
   ssize_t size = 0;

@@ -14,7 +14,7 @@ using crashtest::Interception;
 using LeaseList = std::vector<api::LeaseState>;
 
 constexpr Micros kOutcomeTimeout = 60 * kSecond;
-/// A client often renews a new lease before it attaches a key. It gets this long for that.
+/// A client often renews a new lease before it attaches a key, so it gets this long to attach one.
 constexpr Micros kAttachTime = kSecond / 10;
 constexpr std::uint32_t kAllPorts = ~0U;
 
@@ -35,7 +35,8 @@ class Injection {
       case Fault::kBefore:
         return CrashNode();
       case Fault::kAfter:
-        // A client that retries without a pause gives up while the node restarts, but gets through after a cut.
+        // A client that retries without backoff gives up while the node restarts, but gets through
+        // if only the connections are cut.
         run_.set_needs_variant(true);
         LoseReply();
         return run_.is_variant() ? CutClients("the connections are cut") : CrashNode();
@@ -69,16 +70,16 @@ class Injection {
  private:
   void Note(const std::string& text) { driver_.log.AddNote(text); }
 
-  /// Returns true if a call from this index on satisfies the predicate.
+  /// Returns true if any call at or after `index` satisfies the predicate.
   template <typename Predicate>
   [[nodiscard]] bool HasCallFrom(int index, const Predicate& predicate) const {
     return std::any_of(run_.calls().begin() + index, run_.calls().end(), predicate);
   }
 
-  /// Lets the held call go on, and waits until the engine has answered it.
+  /// Lets the held call proceed, and waits until the engine has answered it.
   void Release(Interception::Action action) {
     plan_.set_action(action);
-    // A port drops a read whose client has gone, so that read never gets an outcome.
+    // A port drops the read of a disconnected client, so an outcome may never arrive.
     driver_.Wait(kOutcomeTimeout, [this] { return !call_.outcome().empty(); });
   }
 
@@ -107,7 +108,7 @@ class Injection {
     }
   }
 
-  /// Waits until the short leases have expired, and removes all that have ended from the list.
+  /// Waits until the short leases have expired, and removes all ended leases from the list.
   void AwaitExpiry(LeaseList* leases) {
     Micros longest = 0;
     for (const api::LeaseState& lease : *leases) {
@@ -156,7 +157,8 @@ class Injection {
     });
     driver_.WaitForApplication(options_.settle);
     AwaitExpiry(&leases);
-    std::erase_if(leases, [&](const api::LeaseState& lease) {  // The new process has adopted it.
+    // Spare leases that the new process has adopted.
+    std::erase_if(leases, [&](const api::LeaseState& lease) {
       return HasCallFrom(restart, [&lease](const CallRecord& call) {
         return call.kind() == crashtest::KEEP_ALIVE && call.lease() == lease.id;
       });
@@ -212,7 +214,8 @@ class Injection {
     Note("watches can start again");
   }
 
-  /// Returns the call's port, and one more port with a watch. The third endpoint stays available.
+  /// Returns the bits of the call's port and of at most one other port that has a watch. At least
+  /// one endpoint stays available.
   std::uint32_t ChooseLostEndpoints(const char* fate) {
     const std::uint32_t own = 1U << call_.port();
     const std::uint32_t watched =
@@ -228,7 +231,7 @@ class Injection {
   }
 
   void LoseNode(bool freezes) {
-    // cairn's own ports exist only once, so their clients can't turn to another.
+    // Only etcd's API has several endpoints, so clients of the other ports can't fail over.
     run_.set_is_failover(options_.endpoints > 1 && call_.port() >= crashtest::ETCD_PORT);
     if (freezes) {
       plan_.set_frozen_ports(ChooseLostEndpoints("frozen"));

@@ -1,5 +1,5 @@
 #pragma once
-// What each fault of a crash test does, from the held call at its point until the cluster is healthy again.
+// Implements each fault of a crash test, from the held call at its point until the cluster heals.
 
 #include <set>
 
@@ -10,8 +10,8 @@ namespace cairn::cli {
 /// The test waits for a lease with at most this TTL to expire, and revokes a longer one.
 inline constexpr std::uint32_t kLongestAwaitedTtl = 15;
 
-/// Requires: the node holds the call with the index `driver->run.point()` as the plan's target. The caller
-/// resets the plan afterwards.
+/// Injects the fault, and returns once it is over. The caller then resets the interception plan.
+/// Requires: the node holds the call at index `driver->run.point()` as the plan's target.
 void InjectFault(Fault fault, const std::set<api::LeaseId>& setup_leases, RunDriver* driver);
 
 }  // namespace cairn::cli

@@ -1,5 +1,5 @@
 #pragma once
-// The results of a crash test as JUnit XML, which CI servers display.
+// Writes the results of a crash test as JUnit XML, which CI servers display.
 
 #include <map>
 #include <string>
@@ -10,14 +10,14 @@
 namespace cairn::cli {
 
 struct JUnitSuite {
-  std::string name;  ///< It tells the reports of two commands apart.
+  std::string name;  ///< Distinguishes the reports of different commands.
   Micros took = 0;
-  std::map<Fault, std::string> untried;  ///< With the reason. Each is a skipped case.
-  std::string error;  ///< Why the test has not ended well, apart from its points.
+  std::map<Fault, std::string> untried;  ///< Each becomes a skipped case, with its reason.
+  std::string error;  ///< A failure of the test as a whole, not of a point; empty if none.
 };
 
-/// Writes a test case for each point. A regular file is replaced in one step, so that it is complete whenever
-/// the test is killed. A pipe or a device is written only if `is_final`.
+/// Writes a test case for each point. A regular file is replaced atomically, so it is complete even
+/// if the test is killed. A pipe or a device is written only if `is_final`.
 Status WriteJUnitFile(const std::string& path, const JUnitSuite& suite,
                       const std::vector<PointReport>& reports, bool is_final);
 

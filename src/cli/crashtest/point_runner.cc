@@ -33,7 +33,7 @@ std::string SequenceOfCalls(const CrashRun& run) {
   return sequence;
 }
 
-/// Repeats the run until it reaches the point. A point that the command reaches only in some runs is skipped.
+/// Retries the run until it reaches the point. Skips a point that only some runs reach.
 CrashRun RunToPoint(const RunOptions& options, const CrashPoint& point, bool is_variant,
                     const std::string& folder) {
   std::set<std::string> sequences;
@@ -46,8 +46,8 @@ CrashRun RunToPoint(const RunOptions& options, const CrashPoint& point, bool is_
     }
     sequences.insert(SequenceOfCalls(run));
     if (tries == kTriesToReachAPoint) {
-      // If these runs are equal, and lack a write that neither a conflict nor the timer of a service explains,
-      // files have leaked between runs.
+      // If these runs are identical, and lack a write that neither a conflict nor a service's timer
+      // explains, files have leaked between runs. The point then fails instead of being skipped.
       const bool may_be_timer =
           !options.services.empty() && std::ranges::any_of(run.calls(), [&point](const auto& call) {
             return point.Counts(call);
@@ -102,7 +102,7 @@ CrashRun PointRunner::TakeResult(const CrashPoint& point) const {
   const std::string path = FolderOf(point) + kResultFile;
   std::ifstream file(path);
   CrashRun run;
-  // A message that is cut between two fields parses, but lacks its last one.
+  // A message that is truncated between two fields still parses, but lacks `took`, the last field.
   if (!run.ParseFromIstream(&file) || run.took() == 0) {
     run.set_code(static_cast<std::uint32_t>(Code::kOther));
     run.set_message("a run left no result; check the free space of $TMPDIR");

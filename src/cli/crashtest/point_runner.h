@@ -1,6 +1,6 @@
 #pragma once
-// Tests crash points side by side. Each point gets its own process, because a run sets environment variables
-// and adopts the orphans of its command.
+// Tests crash points in parallel. Each point gets its own process, because a run sets environment
+// variables and adopts the orphans of its command.
 
 #include <cstddef>
 #include <functional>
@@ -13,16 +13,18 @@ namespace cairn::cli {
 
 class PointRunner {
  public:
-  /// Receives the run that decides a point, and its folder. A failure stops the test.
+  /// Receives the run that determines a point's result, and its folder. An error stops the test.
   using TakeRun = std::function<Status(const CrashPoint&, CrashRun, const std::string& folder)>;
 
-  /// The runs get their folders in `root`. Requires: CatchEnd, and no other thread.
+  /// Creates each run's folder in `root`, and runs up to `jobs` points at once.
+  /// Requires: CatchInterrupts has been called, and the process has a single thread.
   PointRunner(std::string root, std::size_t jobs) : root_(std::move(root)), jobs_(jobs) {}
 
-  /// Calls `take` in the order of the points. Leaves no process, and only the folders that `take` has seen.
+  /// Calls `callback` in the order of the points. Leaves no process behind, and deletes the folders
+  /// that `callback` has not seen.
   Status Test(const RunOptions& options, const std::vector<CrashPoint>& points,
               const TakeRun& take);
-  /// The signal that has interrupted the test, or 0.
+  /// Returns the signal that interrupted the test, or 0.
   [[nodiscard]] int interruption() const { return interruption_; }
 
  private:

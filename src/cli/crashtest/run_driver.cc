@@ -15,11 +15,11 @@
 namespace cairn::cli {
 namespace {
 
-/// The node holds each call that may be the point until the next poll, so polls follow calls closely.
+/// The node holds each call that may be the point until the next poll, so busy polls must be fast.
 constexpr useconds_t kBusyPollInterval = 200;
 constexpr useconds_t kIdlePollInterval = 10'000;
 constexpr Micros kMarkTimeout = 600 * kSecond;
-/// Names the run's folder. A mark is a file there, which the run deletes once it has noted the mark.
+/// Names the run's folder. A mark is a file there, which the run deletes once it is recorded.
 constexpr char kMarksVariable[] = "CAIRN_CRASHTEST_MARKS";
 
 std::string MarkFile(const std::string& folder, bool begins) {
@@ -81,7 +81,7 @@ int RunDriver::RunShell(const std::string& command, const char* output, Micros d
 void RunDriver::Tick() {
   const bool has_begin = IsPresent(MarkFile(folder_, true));
   has_end_ = IsPresent(MarkFile(folder_, false));
-  Poll();  // It logs all calls from before these marks.
+  Poll();  // Logs all calls that were made before these marks.
   if (has_end_ && !is_injecting) {
     TakeMark(false);
   }

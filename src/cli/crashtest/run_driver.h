@@ -1,6 +1,6 @@
 #pragma once
-// Drives the cluster and the application of one run of a crash test side by side, and waits for conditions.
-// After the first failure, or an interruption, all further steps do nothing.
+// Drives the cluster and the application in one run of a crash test, and waits for conditions.
+// After the first error or an interrupt, it aborts the application and skips all further steps.
 
 #include <functional>
 #include <string>
@@ -16,25 +16,25 @@ class RunDriver {
  public:
   using Condition = std::function<bool()>;
 
-  /// Replaces `folder`, and starts the cluster.
+  /// Recreates `folder`, and starts the cluster.
   RunDriver(const RunOptions& options, const std::string& folder);
 
-  /// Runs the step unless the run has failed, and keeps its failure.
+  /// Runs `step` unless the run has already failed, and records its status.
   void Try(const std::function<Status()>& step) { status_ = status_.ok() ? step() : status_; }
-  /// Sends the plan to the node, and logs its calls.
+  /// Sends the interception plan to the node, and logs the calls that the node reports.
   void Poll();
   [[nodiscard]] std::vector<api::LeaseState> Leases();
   void StartCommand();
 
   /// Polls until `is_done`. The command's timeout keeps running.
   void PollUntil(const Condition& is_done);
-  /// Polls for `time`, or until `is_done`. That time does not count toward the command's timeout.
+  /// Polls for `time`, or until `is_done`, with the command's timeout suspended.
   void Wait(Micros time, const Condition& is_done);
-  /// Like Wait, but without a service it also returns once the command has ended or reached --end.
+  /// Like Wait, but without services it also returns once HasCommandEnded is true.
   void WaitForApplication(Micros time, const Condition& is_done = nullptr);
-  /// Returns true if the command has ended, or waits in --end.
+  /// Returns true if the command has exited, or is blocked in --end.
   [[nodiscard]] bool HasCommandEnded() const { return !application.is_running() || has_end_; }
-  /// Runs the set-up or the check, and returns its exit code.
+  /// Runs the set-up or the check, and returns its exit code, or 0 if `command` is empty.
   [[nodiscard]] int RunShell(const std::string& command, const char* output, Micros deadline);
   [[nodiscard]] const Status& status() const { return status_; }
 
@@ -43,8 +43,8 @@ class RunDriver {
   CallLog log;
   TestCluster cluster;
   Application application;
-  bool is_injecting = false;      ///< An --end waits meanwhile.
-  bool may_service_exit = false;  ///< Otherwise its exit fails the whole test.
+  bool is_injecting = false;      ///< While true, --end blocks.
+  bool may_service_exit = false;  ///< If false, the exit of a service fails the whole test.
 
  private:
   void Tick();
@@ -55,8 +55,8 @@ class RunDriver {
   Status status_;
 };
 
-/// Implements --begin and --end: returns once the running test has noted the mark, and for --end once the
-/// fault is over. Does nothing outside a crash test.
+/// Implements --begin and --end. Blocks until the running test has recorded the mark, and for --end
+/// until the fault is over. Does nothing outside a crash test.
 [[nodiscard]] Status SendMark(bool begins);
 
 }  // namespace cairn::cli

@@ -35,7 +35,7 @@ Result<config::Cluster> WriteTestClusterFile(const std::string& path, std::uint1
   file.path = path;
   file.name = "cairn";
   file.allow_faults = true;
-  file.insecure = true;  // The application may change its user, and the data is thrown away.
+  file.insecure = true;  // The application may switch users, and the data is disposable.
   config::NodeAddress& node = file.nodes.emplace_back(PlannedNode(kTestNode));
   const Status chosen = ChooseFreePorts(&node, ports);
   node.etcd_port = etcd_port != 0 ? etcd_port : node.etcd_port;
@@ -43,7 +43,7 @@ Result<config::Cluster> WriteTestClusterFile(const std::string& path, std::uint1
   return written.ok() ? config::LoadCluster(path) : written;
 }
 
-/// Directs the command's clients to this cluster, and removes credentials that are meant for another.
+/// Points the command's clients to this cluster, and unsets credentials meant for another cluster.
 void ExportTestCluster(const config::Cluster& cluster, const std::vector<std::uint16_t>& more_ports,
                        bool has_fixed_port) {
   for (const char* name :
@@ -62,7 +62,7 @@ void ExportTestCluster(const config::Cluster& cluster, const std::vector<std::ui
     addresses += fmt::format(",{}:{}", node.host, port);
   }
   ::setenv("CAIRN_ETCD_HOSTS", addresses.c_str(), 1);
-  if (!has_fixed_port) {  // etcdctl refuses this variable beside --endpoints.
+  if (!has_fixed_port) {  // etcdctl rejects this variable together with --endpoints.
     ::setenv("ETCDCTL_ENDPOINTS", urls.c_str(), 1);
   }
 }
@@ -186,8 +186,8 @@ Status TestCluster::Revoke(api::LeaseId lease) {
 }
 
 Status TestCluster::Compact(bool has_etcd_watch) {
-  // A watch of etcd's API can still resume at the compacted revision, so the store must advance by two. No read
-  // sees the key. Native watches would see it, because they survive a compaction.
+  // An etcd watch can still resume at the compacted revision, so the store must advance by two. No
+  // read sees the temporary key. Native watches would, because they survive a compaction.
   const std::string key = "cairn-crashtest";
   const std::string advance =
       api::EncodeTransaction({.then = {api::TxnPut{.key = key}, api::TxnDelete{.keys = {key}}}});

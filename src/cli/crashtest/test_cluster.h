@@ -1,6 +1,7 @@
 #pragma once
-// The cluster of one run of a crash test. It has one node: in a larger cluster the other nodes might complete
-// an interrupted write, and clients choose endpoints at random, so a point would not be repeatable.
+// Runs the cluster for one run of a crash test. The cluster has one node, so that points are
+// repeatable: other nodes might complete an interrupted write, and clients pick endpoints at
+// random.
 
 #include <fstream>
 #include <mutex>
@@ -22,10 +23,10 @@ class TestCluster {
   /// Stops the node.
   ~TestCluster();
 
-  /// Starts the cluster in `folder`, and points this process's environment to it. `etcd_port`: 0 for a free port.
-  /// Requires: no other thread.
+  /// Starts the cluster in `folder`, and exports its addresses to this process's environment. An
+  /// `etcd_port` of 0 means a free port. Requires: the process has a single thread.
   Status Start(const std::string& folder, std::uint16_t etcd_port, int endpoints);
-  /// Sends `plan` to the node, and extends the log. Fails if the node has died.
+  /// Sends `plan` to the node, and logs the reported calls. Fails if the node is dead or hangs.
   Status Poll();
 
   /// Kills the node, restarts it without any interception, and waits until it serves.
@@ -33,12 +34,12 @@ class TestCluster {
   Status CutClients();
   [[nodiscard]] Result<std::vector<api::LeaseState>> Leases();
   Status Revoke(api::LeaseId lease);
-  /// Compacts the history so that no watch can resume from any present revision.
+  /// Compacts the history so that no watch can resume from any existing revision.
   Status Compact(bool has_etcd_watch);
   /// Applies a write that the node has dropped, and logs its outcome.
   Status ApplyLate(const CallRecord& call);
 
-  /// Returns the bits of the ports at which a watch was open at the last poll.
+  /// Returns a bit mask of the ports that had an open watch at the last poll.
   [[nodiscard]] std::uint32_t watch_ports() const { return watch_ports_; }
 
   crashtest::Interception plan;

@@ -19,7 +19,8 @@ namespace {
 
 constexpr std::size_t kMostStarterBytes = 64 * 1024;
 
-/// Closes all descriptors but `kept`, and opens the standard ones to /dev/null.
+/// Starts a new session, points the standard descriptors to /dev/null, and closes all others except
+/// `kept_fd`.
 void LeaveTheCaller(int kept) {
   ::setsid();
   const int nothing = ::open("/dev/null", O_RDWR);
@@ -78,7 +79,7 @@ Result<std::string> RunInBackground(const std::function<Status(DevStarter*)>& wo
   if (code == Code::kOk) {
     return told->substr(1);
   }
-  ::waitpid(pid, nullptr, 0);  // Then its ports are free.
+  ::waitpid(pid, nullptr, 0);  // The child's ports are free once it has exited.
   return Status(code, told->substr(1));
 }
 
@@ -87,7 +88,8 @@ DevOwner::DevOwner(int pid)
       stat_(::open(("/proc/" + std::to_string(pid) + "/stat").c_str(), O_RDONLY | O_CLOEXEC)) {}
 
 bool DevOwner::HasEnded() const {
-  std::array<char, 128> start{};  // Has the id, the name in parentheses, and the state (proc(5)).
+  // Fits the pid, the name in parentheses and the state; see proc(5).
+  std::array<char, 128> start{};
   const ssize_t size = pid_ == 0 ? 0 : ::pread(stat_.get(), start.data(), start.size(), 0);
   const std::string_view stat(start.data(), size < 0 ? 0 : static_cast<std::size_t>(size));
   return size < 0 || (size > 0 && stat.substr(stat.rfind(')')).starts_with(") Z"));

@@ -1,5 +1,5 @@
 #pragma once
-// Runs work in a process of its own, without a terminal, and waits until that work says that it has begun.
+// Runs work in a detached process without a terminal, and waits until it reports that it is ready.
 
 #include <functional>
 #include <string>
@@ -9,14 +9,14 @@
 
 namespace cairn::cli {
 
-/// The process that waits, as the one in the background sees it. It takes one message.
+/// Sends a single message from the background process to its waiting parent.
 class DevStarter {
  public:
   explicit DevStarter(int pipe) : pipe_(pipe) {}
 
-  /// The work has begun. False if nobody waits any more.
+  /// Reports a successful start. Returns false if the parent is no longer waiting.
   [[nodiscard]] bool Tell(const std::string& words);
-  /// Ends this process.
+  /// Reports the error, and exits this process.
   [[noreturn]] void Fail(const Status& why);
 
  private:
@@ -25,21 +25,21 @@ class DevStarter {
   int pipe_;
 };
 
-/// Returns what `work` tells its starter. If `work` returns, that is its failure. The new process keeps none of
-/// the caller's descriptors, so that no reader of a pipe waits for it. Requires: this process has one thread.
+/// Forks, runs `work` in the child, and returns what the child reports. A return from `work` counts
+/// as a failure. The child closes all inherited descriptors, so that no reader of a pipe waits for
+/// it. Requires: the process has a single thread.
 Result<std::string> RunInBackground(const std::function<Status(DevStarter*)>& work);
 
-/// Appends standard output and standard error to the file.
+/// Redirects standard output and standard error to the end of the file.
 Status LogTo(const std::string& path);
-/// Opens the log for appending.
 [[nodiscard]] storage::FileDescriptor OpenDevLog(const std::string& path);
 
-/// The process for whose lifetime a cluster runs. A later process with the same id is not mistaken for it.
+/// The process whose exit stops the cluster (--owner). Detects the exit even if the pid is reused.
 class DevOwner {
  public:
-  /// `pid`: 0 if there is no owner.
+  /// A `pid` of 0 means no owner, so HasExited is always false.
   explicit DevOwner(int pid);
-  /// Also true for a process that never existed, or that its parent has not reaped yet.
+  /// Also returns true for a process that never existed, and for a zombie.
   [[nodiscard]] bool HasEnded() const;
 
  private:

@@ -36,10 +36,10 @@
 namespace cairn::cli {
 namespace {
 
-/// The lines of the nodes and the prompt on one terminal.
+/// Shares one terminal between the nodes' output and the prompt.
 class Screen {
  public:
-  /// `log` gets a copy of the nodes' lines, if it is valid.
+  /// If `log` is valid, it receives a copy of the nodes' output.
   Screen(const std::vector<std::string>& commands, storage::FileDescriptor log, bool verbose)
       : editor_("cairn> ", commands),
         log_(std::move(log)),
@@ -51,7 +51,7 @@ class Screen {
   }
   void PrintLine(NodeId node, std::string line) {
     const system::Emphasis emphasis = TakeEmphasis(&line);
-    // The log names its node; what its console prints does not.
+    // Log lines already name their node, but console output does not.
     const std::string name = "node " + std::to_string(node);
     const std::string words = NodeOfLogLine(line) == node ? line : name + " " + line;
     if (const std::string copy = words + "\n";
@@ -73,8 +73,8 @@ class Screen {
   bool is_brief_;
 };
 
-/// The client's console. It begins anew when the cluster file has changed, because none of the nodes that it
-/// knew may be left.
+/// Runs client commands from the prompt. Recreates its client when the cluster file changes,
+/// because all the nodes that the old client knew may be gone.
 class DevConsole {
  public:
   DevConsole(std::string cluster_file, Screen* screen)
@@ -97,11 +97,11 @@ class DevConsole {
     shell_.emplace(client_.get(), false, print, print, ::isatty(STDOUT_FILENO) == 1);
     return Status::Ok();
   }
-  /// Requires: Open has succeeded once.
+  /// Requires: OpenIfChanged has succeeded once.
   client::Client* client() { return client_.get(); }
-  /// False if it was the command to leave. Requires: Open has succeeded once.
+  /// Returns false if the command was to quit. Requires: OpenIfChanged has succeeded once.
   bool Execute(const std::string& line) {
-    (void)Open();  // While the file has a mistake, the old client serves.
+    (void)Open();  // Keep the old client while the file is invalid.
     return shell_->Execute(line, screen_->editor().line_number());
   }
 
@@ -113,7 +113,7 @@ class DevConsole {
   std::optional<Shell> shell_;
 };
 
-/// "start 3": the number; nothing if the line is another command.
+/// Returns the node id after `prefix`, as in "start 3", or nullopt if the line does not match.
 std::optional<NodeId> NodeAfter(const std::string& word, const std::string& line) {
   NodeId node = 0;
   if (!line.starts_with(word)) {
@@ -126,13 +126,13 @@ std::optional<NodeId> NodeAfter(const std::string& word, const std::string& line
              : std::nullopt;
 }
 
-/// What a prompt, a page or another command orders.
+/// The targets of commands from the prompt, the page and the control socket.
 struct DevCluster {
   DevNodes* nodes = nullptr;
   DevMembers* members = nullptr;
 };
 
-/// The work for a line such as "start 3", which returns a sentence or nothing. Null: it is another command.
+/// Returns the action for a line such as "start 3", or null if the line is another command.
 DevOrder DevOrderForOneNode(const std::string& line, DevCluster cluster) {
   const auto silent = [](const Status& done) { return done.ok() ? Result<std::string>("") : done; };
   if (const auto node = NodeAfter("start ", line)) {
@@ -159,7 +159,7 @@ DevOrder DevOrderForOneNode(const std::string& line, DevCluster cluster) {
   return nullptr;
 }
 
-/// Like DevOrderForOneNode, but also takes a list of nodes, as in "kill 1,2" or "kill 1 2".
+/// Like ParseSingleNodeAction, but also accepts a list of nodes, as in "kill 1,2" or "kill 1 2".
 DevOrder DevOrderIn(const std::string& line, DevCluster cluster) {
   const std::string command = line.substr(0, line.find(' '));
   const std::string rest = line.substr(command.size());
@@ -177,7 +177,7 @@ DevOrder DevOrderIn(const std::string& line, DevCluster cluster) {
   };
 }
 
-/// What the prompt understands beside the commands of the client's console. False: nothing of it.
+/// Executes a command from kDevPromptHelp. Returns false if the line is no such command.
 bool ExecuteHere(const std::string& line, DevCluster cluster, Screen* screen) {
   std::string words;
   if (const DevOrder order = DevOrderIn(line, cluster)) {
@@ -203,7 +203,7 @@ constexpr char kHelp[] =
     "N COMMAND\n    types a command at the console of node N, such as 3 printQueue; 3 help lists "
     "them\n";
 
-/// The signals that end this process. Blocks them in this thread, and in those that it starts.
+/// Blocks the stop signals in this thread and in the threads that it starts, and returns them.
 sigset_t TakeEndSignals() {
   sigset_t set;
   sigemptyset(&set);
@@ -214,8 +214,8 @@ sigset_t TakeEndSignals() {
   return set;
 }
 
-/// Stops everything at the first signal, whatever the prompt waits for. A cluster in the background also stops
-/// with its owner, and when its folder is deleted, because no command could reach it any more.
+/// Calls `stop` and exits at the first signal or when the owner exits, even if the prompt is busy.
+/// A background cluster also stops when its folder is deleted, because no command could reach it.
 void EndAtSignal(const sigset_t& set, const DevSite* site, const DevOwner* owner,
                  std::function<void()> stop) {
   std::thread([set, site, owner, stop = std::move(stop)] {
@@ -228,7 +228,7 @@ void EndAtSignal(const sigset_t& set, const DevSite* site, const DevOwner* owner
   }).detach();
 }
 
-/// Carries out the order of another command.
+/// Handles a request from the control socket.
 Result<std::string> ObeyDevOrder(const std::string& line, const DevSite& site, DevCluster cluster) {
   if (line == kDevStatus) {
     const Result<text::Json> status = DevStatusJson(site, cluster.nodes->Running());
@@ -237,7 +237,7 @@ Result<std::string> ObeyDevOrder(const std::string& line, const DevSite& site, D
   if (line == kStopAll) {
     ::kill(::getpid(), SIGTERM);
     for (;;) {
-      ::pause();  // The end of this process is the answer.
+      ::pause();  // The exit of this process is the reply.
     }
   }
   const DevOrder order = DevOrderIn(line, cluster);
@@ -258,13 +258,13 @@ Result<std::string> ObeyDevOrder(const std::string& line, const DevSite& site, D
   if (const Status& error = screen->editor().error(); !error.ok()) {
     screen->Print("no more commands are read: " + error.message() + "\n");
   }
-  // The end of the input ends the prompt only.
+  // At the end of the input, the cluster keeps running without a prompt.
   for (;;) {
     ::pause();
   }
 }
 
-/// Waits until all nodes serve and have one tip. Fails as soon as one of them ends.
+/// Waits until all nodes serve and have the same tip. Fails as soon as a node exits.
 Status AwaitDevNodes(const DevSite& site, DevNodes* nodes, client::Client* client, Micros timeout) {
   const auto all_run = [nodes] {
     const std::map<NodeId, std::string> ended = nodes->Ended();
@@ -278,7 +278,7 @@ Status AwaitDevNodes(const DevSite& site, DevNodes* nodes, client::Client* clien
                      : Status(status.code(), status.message() + "; the log is " + site.log());
 }
 
-/// Repeats the address of the page below the log lines of the start.
+/// Prints the page's address again after the nodes' startup logs.
 void AnnounceDevPage(const DevSite* site, DevNodes* nodes, Screen* screen, Micros timeout) {
   constexpr std::chrono::milliseconds kTimeForLastLines{300};
   DevConsole console(site->cluster.path, screen);  // The prompt's client belongs to another thread.
@@ -290,11 +290,12 @@ void AnnounceDevPage(const DevSite* site, DevNodes* nodes, Screen* screen, Micro
       ". Open the page at " + site->page() + "\n");
 }
 
-/// Runs the cluster to the end of the process. Returns only if it can't begin. `starter`: null in the foreground.
+/// Runs the cluster until the process exits. Returns only if the start fails. `notifier` is null in
+/// the foreground.
 Status ServeDev(const DevCommand& command, DevSite* site, const DevOwner* owner,
                 DevStarter* starter) {
   std::signal(SIGPIPE, SIG_IGN);
-  const sigset_t signals = TakeEndSignals();  // before any thread starts
+  const sigset_t signals = TakeEndSignals();  // Before any thread starts.
   // In the background, standard output already goes to the log.
   Screen screen(Shell::CommandNames(),
                 site->background ? storage::FileDescriptor() : OpenDevLog(site->log()),
@@ -315,7 +316,7 @@ Status ServeDev(const DevCommand& command, DevSite* site, const DevOwner* owner,
   }
   const auto stop = [&] {
     if (site->presence->IsDeleted()) {
-      nodes.Stop(SIGKILL);  // A new cluster may have the path by now, so nothing there is touched.
+      nodes.Stop(SIGKILL);  // Leave the path alone: a new cluster may be using it.
     } else {
       nodes.Stop();
       EndDevOrders(site->folder);
@@ -346,7 +347,7 @@ Status ServeDev(const DevCommand& command, DevSite* site, const DevOwner* owner,
   RunDevPrompt(&screen, &console, cluster);
 }
 
-/// Returns only if the cluster can't begin.
+/// Returns only if the start fails.
 Status BeginDev(const DevCommand& command, DevStarter* starter) {
   const DevOwner owner(command.owner);
   if (owner.HasEnded()) {

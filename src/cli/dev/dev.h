@@ -1,13 +1,15 @@
 #pragma once
-// `cairn dev`: a whole cluster in one terminal, with the page and a prompt, or in the background.
+// Implements `cairn dev`, which runs a local cluster with a web page, either in a terminal with a
+// prompt or in the background.
 
 #include "cli/dev/dev_site.h"
 #include "cli/streams.h"
 
 namespace cairn::cli {
 
-/// Runs until the user leaves, or SIGINT, SIGTERM or SIGHUP; then it stops all nodes. In the background
-/// another process does that, and this returns once the cluster serves. Returns the exit code.
+/// Runs the cluster until the user quits or SIGINT, SIGTERM or SIGHUP arrives, then stops all nodes
+/// and exits the process. With `background`, a child process does that, and this returns 0 once the
+/// cluster serves. Returns a nonzero exit code if the start fails.
 [[nodiscard]] int RunDev(const DevCommand& command, const Streams& streams = RealStreams());
 
 }  // namespace cairn::cli

@@ -29,7 +29,7 @@ namespace {
 struct DevOrderVerb {
   const char* name;
   const char* what;
-  const char* nodes;  // Null: the command takes none.
+  const char* nodes;  // Null if the subcommand takes no nodes.
   bool needs_nodes;
 };
 constexpr std::array kDevOrderVerbs = {
@@ -68,7 +68,7 @@ Result<std::string> FindDevFolder(const DevOrderWords& words, const std::string&
 }
 
 /// Returns the path of the log. If the user names no folder and no `cairn dev` is running, prefers
-/// cairn-dev/dev.log to the log of a clone's demo.
+/// cairn-dev/dev.log to the log beside the default cluster file, such as the repository's demo.
 Result<std::string> FindDevLog(const DevOrderWords& words, const std::string& directory) {
   const Result<std::string> folder = FindDevFolder(words, directory);
   if (!directory.empty() || config::IsClusterFileNamed(words.config) ||
@@ -87,7 +87,7 @@ Result<std::string> FindDevLog(const DevOrderWords& words, const std::string& di
                              "; `cairn dev DIR logs` names another folder");
 }
 
-/// Returns Usage for a node that neither the log nor the cluster file beside it knows.
+/// Returns kUsage if a node without log lines is also missing from the cluster file beside the log.
 Status CheckLoggedNodes(const std::set<NodeId>& without_lines, const std::filesystem::path& log) {
   const Result<config::Cluster> file = config::LoadCluster(log.parent_path() / "cluster.toml");
   for (const NodeId node : without_lines) {
@@ -210,7 +210,7 @@ void AddDev(CLI::App* app, int* exit_code, const Streams& streams) {
   AddDevOrders(dev, command, exit_code, streams);
   dev->callback([=] {
     if (!dev->get_subcommands().empty()) {
-      return;  // that one was meant
+      return;  // The subcommand's callback does the work.
     }
     GlobalOptions given;
     given.timeout = seconds->value_or(static_cast<double>(command->timeout) / kSecond);

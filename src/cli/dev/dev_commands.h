@@ -1,5 +1,5 @@
 #pragma once
-// The verb `dev`, and the verbs below it that give orders to a running one.
+// Defines the command `dev`, and its subcommands that control a running `cairn dev`.
 
 #include <CLI/CLI.hpp>
 

@@ -33,7 +33,7 @@ std::vector<std::uint16_t> LoopbackPortsOf(const config::Cluster& file) {
   return ports;
 }
 
-/// Usage if no majority of the nodes could start.
+/// Returns kUsage if so many client ports are in use that no majority could start.
 Status HoldPortsOf(const config::Cluster& file, HeldPorts* ports) {
   std::vector<std::string> taken;
   for (const config::NodeAddress& node : file.nodes) {
@@ -44,7 +44,7 @@ Status HoldPortsOf(const config::Cluster& file, HeldPorts* ports) {
       taken.push_back(std::to_string(node.client_port));
     }
     for (const std::uint16_t port : {node.peer_port, node.http_port, node.etcd_port}) {
-      (void)ports->Hold(port);  // The node says so if it is taken.
+      (void)ports->Hold(port);  // The node itself reports a port in use.
     }
   }
   if (file.nodes.size() - taken.size() >= QuorumOf(file.nodes.size())) {
@@ -132,7 +132,8 @@ Status RewriteDevFile(const config::Cluster& file, const std::string& cluster_ke
     listed.all.push_back(config::MemberOf(node));
   }
   std::ranges::sort(listed.all, {}, &Member::id);
-  // The file has no secret, and with keys or `insecure`, other users may be clients.
+  // World-readable: the file has no secrets, and with keys or `insecure` other users may be
+  // clients.
   return config::SaveText(file.path,
                           std::string(config::kDevMark) +
                               " It writes it again when nodes or ports change.\n" +

@@ -1,6 +1,6 @@
 #pragma once
-// The cluster file of `cairn dev`. A file that it has written says so in its first line, and only such a
-// file is written again when nodes or ports change.
+// Creates and updates the cluster file of `cairn dev`. A generated file has a marker in its first
+// line, and only such a file is rewritten when nodes or ports change.
 
 #include <string>
 #include <vector>
@@ -12,25 +12,27 @@
 
 namespace cairn::cli {
 
-/// The node on loopback, at the ports that data/cluster.toml gives it.
+/// Returns the node's loopback address with the default ports, which data/cluster.toml also uses.
 [[nodiscard]] config::NodeAddress PlannedNode(NodeId node);
-/// Replaces each port that the node has by a free one.
+/// Replaces each nonzero port of the node by a newly reserved free port.
 Status ChooseFreePorts(config::NodeAddress* node, HeldPorts* ports);
 
-/// The cluster file at the path, whose ports are held from now on. If there is none, it is made with so many
-/// nodes, at the planned ports if all are free. An existing file gets free ports if another `cairn dev` has
-/// one of its own and the file may be rewritten. Otherwise returns Usage if another cluster runs at its ports.
+/// Loads the cluster file, and reserves its ports. A missing file is created with `nodes` nodes, at
+/// the default ports unless `free_ports` is set or one is taken. A generated file without a cluster
+/// key moves to free ports if another `cairn dev` has claimed one of its ports. For any other
+/// existing file, returns kUsage if so many client ports are in use that no majority could start.
 [[nodiscard]] Result<config::Cluster> FindOrMakeDevFile(const std::string& path, NodeId nodes,
                                                         bool free_ports, HeldPorts* ports,
                                                         config::DevPresence* presence);
 
-/// Usage, with what to do instead, unless `cairn dev` has written the file.
+/// Returns kUsage unless `cairn dev` generated the file.
 [[nodiscard]] Status CheckIsDevFile(const config::Cluster& file);
 
-/// Replaces the file in one step by one with its settings, its clients and its nodes, and this key.
+/// Atomically rewrites `file.path` with the settings, clients and nodes of `file`, and this key.
 [[nodiscard]] Status RewriteDevFile(const config::Cluster& file, const std::string& cluster_key);
 
-/// Where that node is to run, without a key: as the file has it, or as planned, or else at free ports.
+/// Returns the node's address, without a key. A node that the file lacks gets the default ports if
+/// all other nodes use theirs, and free ports otherwise.
 [[nodiscard]] Result<config::NodeAddress> PlaceDevNode(const config::Cluster& file, NodeId node,
                                                        HeldPorts* ports);
 

@@ -20,7 +20,7 @@ namespace {
 
 constexpr Micros kLongestDevChange = 30 * kSecond;
 
-/// Renames what the last node with this id has left at the path, if anything.
+/// Renames whatever a former node with the same id left at `path`.
 Status MakeWayAt(const std::string& path, Slot admitted) {
   std::error_code error;
   if (std::filesystem::exists(path, error)) {
@@ -29,7 +29,7 @@ Status MakeWayAt(const std::string& path, Slot admitted) {
   return error ? Status::Other("can't rename " + path + ": " + error.message()) : Status::Ok();
 }
 
-/// Gives the new member an empty directory, and its key if it has one.
+/// Moves an old data directory aside, and saves the new member's key if it has one.
 Status FurnishDevNode(const config::Cluster& file, NodeId node,
                       const std::optional<keys::KeyFile>& key, Slot admitted) {
   Status status = MakeWayAt(config::DefaultDataDirectory(file, node), admitted);
@@ -42,7 +42,7 @@ Status FurnishDevNode(const config::Cluster& file, NodeId node,
   return status.ok() ? keys::SaveKeyFile(path, *key) : status;
 }
 
-/// Writes the file with this entry for the node, or with none, and has the members read it.
+/// Sets or removes the node's entry in the cluster file, and makes the other members reload it.
 Status RelistDevNode(client::Client& client, const client::Roll& roll, NodeId node,
                      const std::optional<config::NodeAddress>& entry) {
   config::Cluster file = client.cluster();
@@ -55,7 +55,7 @@ Status RelistDevNode(client::Client& client, const client::Roll& roll, NodeId no
   CAIRN_RETURN_IF_ERROR(RewriteDevFile(file, roll.cluster_key));
   for (const client::MemberState& state : roll.members) {
     if (state.connected && state.member.id != node) {
-      (void)client::Reload(client, state.member.id);  // Its log has the reason of a failure.
+      (void)client::Reload(client, state.member.id);  // The node logs the reason for a failure.
     }
   }
   return Status::Ok();
@@ -126,8 +126,8 @@ Result<std::string> DevMembers::AddWith(client::Client& client, const client::Ro
   return DevChangeWords(Follow(client, order, start));
 }
 
-Result<std::string> DevMembers::RemoveWith(client::Client& client, const client::Roll& /*roll*/,
-                                           NodeId node) {
+Result<std::string> DevMembers::RemoveWith(client::Client& client,
+                                           const client::Roll& /*membership*/, NodeId node) {
   client::ChangeOutcome outcome =
       Follow(client, {.kind = client::MemberOrder::Kind::kRemove, .node = node},
              [](const client::Roll&) { return Status::Ok(); });

@@ -1,6 +1,6 @@
 #pragma once
-// Adds and removes the nodes of `cairn dev`. It does what an operator does: it orders the change, writes
-// the cluster file, and starts or stops the process. Any thread may call it.
+// Adds and removes the nodes of `cairn dev` as an operator would: requests the membership change,
+// updates the cluster file, and starts or stops the process.
 
 #include <functional>
 #include <mutex>
@@ -13,16 +13,17 @@
 
 namespace cairn::cli {
 
-/// A change returns a sentence when it is done, and an error if it is refused or takes half a minute.
+/// Thread-safe. A change returns a message for the user once it is complete. It fails if it is
+/// rejected, if it takes more than 30 s, or if another change is in progress.
 class DevMembers {
  public:
-  /// The pointers are not owned. `say` gets sentences about the progress.
+  /// The pointers are not owned. `on_progress` receives progress messages.
   DevMembers(std::string cluster_file, DevNodes* nodes, HeldPorts* ports,
              std::function<void(const std::string&)> say);
 
-  /// `node` 0: the lowest free id. What an earlier node with that id has left is renamed.
+  /// Adds the node; 0 means the lowest free id. Renames the files of a former node with that id.
   Result<std::string> Add(NodeId node) { return Change(&DevMembers::AddWith, node); }
-  /// The node is stopped once it may be switched off. Its directory stays.
+  /// Removes the node, and stops it once that is safe. Keeps its data directory.
   Result<std::string> Remove(NodeId node) { return Change(&DevMembers::RemoveWith, node); }
 
  private:
@@ -31,7 +32,7 @@ class DevMembers {
   Result<std::string> Change(Step step, NodeId node);
   Result<std::string> AddWith(client::Client& client, const client::Roll& roll, NodeId node);
   Result<std::string> RemoveWith(client::Client& client, const client::Roll& roll, NodeId node);
-  /// `recorded` runs when the table has the order; its failure ends the wait.
+  /// Calls `on_recorded` once the member table has the change. If that fails, stops waiting.
   client::ChangeOutcome Follow(client::Client& client, const client::MemberOrder& order,
                                const std::function<Status(const client::Roll&)>& recorded) const;
 

@@ -29,9 +29,9 @@ namespace fs = std::filesystem;
 
 constexpr std::chrono::seconds kTimeToDie{1};
 
-/// What a child does until it is a node. Between fork and exec only system calls are safe.
+/// Runs in the child between fork and exec, where only system calls are safe.
 [[noreturn]] void Become(char* const* words, char* const* environment, int input, int output) {
-  ::setpgid(0, 0);  // Ctrl-C is for the parent, which ends its nodes in order
+  ::setpgid(0, 0);  // Only the parent gets Ctrl-C, and then stops the nodes cleanly.
   ::prctl(PR_SET_PDEATHSIG, SIGTERM);
   sigset_t none;
   sigemptyset(&none);
@@ -49,7 +49,6 @@ std::string DescribeEnd(int status) {
              : "ended with exit code " + std::to_string(WEXITSTATUS(status));
 }
 
-/// The file of the ledger that holds most of its blocks.
 Result<std::string> LargestFile(const std::string& directory) {
   std::error_code error;
   std::pair<std::uintmax_t, std::string> largest;
@@ -67,7 +66,7 @@ Result<std::string> LargestFile(const std::string& directory) {
 Result<std::string> FlipBit(const std::string& path) {
   std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
   const std::string bytes{std::istreambuf_iterator<char>(file), {}};
-  // A log is longer than what was written to it: the rest is zeros.
+  // A write-ahead log is padded with zeros after its data.
   const std::size_t end = bytes.find_last_not_of('\0');
   if (!file || end == std::string::npos) {
     return Status::Other("can't read " + path);
@@ -113,13 +112,13 @@ Status DevNodes::Start(NodeId node) {
     return file.status();
   }
   std::unique_lock lock(mutex_);
-  // A node that a fault has killed closes its connections a moment before its process is gone.
+  // A node that a fault has killed closes its connections shortly before its process exits.
   changed_.wait_for(lock, kTimeToDie, [&] { return children_[node].pid == 0; });
   if (over_ || children_[node].pid != 0) {
     return Status::Usage("node " + std::to_string(node) + " is already running");
   }
   ended_.erase(node);
-  children_[node].pid = -1;  // in a moment
+  children_[node].pid = -1;  // Starting.
   ++threads_;
   std::thread([this, node] { Run(node); }).detach();
   return Status::Ok();
@@ -151,7 +150,7 @@ void DevNodes::Run(NodeId node) {
     }
     ::close(input[0]);
     ::close(output[1]);
-    if (pid > 0) {  // -1 would mean all processes
+    if (pid > 0) {  // kill(-1) would signal all processes.
       {
         const std::lock_guard lock(mutex_);
         children_[node] = {pid, input[1]};

@@ -1,6 +1,6 @@
 #pragma once
-// The nodes of `cairn dev`: child processes, whose output is passed on line by line. No node outlives
-// this process, however it ends.
+// Runs the nodes of `cairn dev` and `cairn crashtest` as child processes, and forwards their output
+// line by line. No node outlives this process, even if it is killed.
 
 #include <condition_variable>
 #include <csignal>
@@ -17,46 +17,46 @@ namespace cairn::cli {
 
 class DevNodes {
  public:
-  /// `variables` are added to the nodes' environment, each as NAME=VALUE.
-  /// `print` gets the lines of a node, without their newlines, from many threads.
+  /// `variables` are added to the nodes' environment, each as NAME=VALUE. `print` receives each
+  /// line of a node's output without the newline, and is called from many threads.
   DevNodes(std::string cluster_file, std::vector<std::string> variables,
            std::function<void(NodeId, const std::string&)> print);
   ~DevNodes() { Stop(); }
   DevNodes(const DevNodes&) = delete;
   DevNodes& operator=(const DevNodes&) = delete;
 
-  /// Stops all nodes for good, and waits for their ends.
+  /// Signals all nodes, and waits until they have exited. No node can be started afterwards.
   void Stop(int signal = SIGTERM);
-  /// Usage if the cluster file has no such node, or if it runs already.
+  /// Starts the node. Returns kUsage if it is already running or is not in the cluster file.
   Status Start(NodeId node);
-  /// Sends the signal to the node and waits for its end. False if it did not run.
+  /// Signals the node, and waits until it has exited. Returns false if it was not running.
   bool End(NodeId node, int signal);
-  /// Like End, but Usage if the cluster file has no such node, or if it did not run.
+  /// Like StopIfRunning, but returns kUsage if the node was not running or is not in the file.
   Status EndRunning(NodeId node, int signal);
-  /// Stops the node cleanly if it runs, and starts it. With 0, stops all nodes of the cluster file first, and
-  /// then starts them.
+  /// Stops the node cleanly if it is running, and starts it. With 0, first stops all nodes of the
+  /// cluster file, and then starts them.
   Status Restart(NodeId node);
   /// Returns the process id of each running node.
   [[nodiscard]] std::map<NodeId, int> Running();
-  /// The nodes that were started and do not run any more, each with the last line that it has printed.
+  /// Returns the nodes that have exited and were not restarted, each with its last line of output.
   [[nodiscard]] std::map<NodeId, std::string> Ended();
-  /// Types a line at the node's own console (server_console.h). Usage if it does not run.
+  /// Sends a line to the node's console (server_console.h). Returns kUsage if it is not running.
   Status Type(NodeId node, const std::string& line);
-  /// Flips a bit in the node's ledger, as an old disk does: the node is killed before, and started
-  /// again. Returns a sentence that says where.
+  /// Kills the node, flips a bit in its ledger, and restarts it. Returns a message that names the
+  /// damaged byte, or kDenied if the cluster does not allow faults.
   Result<std::string> Damage(NodeId node);
 
  private:
   struct Child {
-    int pid = 0;  // 0: it does not run
+    int pid = 0;  // 0: not running; -1: starting.
     int input = -1;
   };
-  /// Runs the node to its end, in a thread of its own: the kernel ties the child's life to the
-  /// thread that has made it.
+  /// Forks the node, and waits until it exits. Each node needs its own thread, because
+  /// PR_SET_PDEATHSIG fires when the forking thread exits.
   void Run(NodeId node);
-  /// Returns the last line.
+  /// Passes each line to `print_` until the end of the output, and returns the last line.
   std::string PassOn(NodeId node, int output);
-  /// The cluster file as it is now. Usage if it lacks the node.
+  /// Reads the current cluster file. Returns kUsage if it lacks the node.
   [[nodiscard]] Result<config::Cluster> FileWith(NodeId node) const;
 
   const std::string cluster_file_;

@@ -21,12 +21,12 @@ constexpr char kDevSocket[] = "/dev.sock";
 constexpr std::size_t kMostOrderBytes = 16 * 1024;
 constexpr int kOrderBacklog = 16;
 constexpr int kSecondsForAnOrder = 5;
-// More than a change of the members may take.
+// Longer than a membership change may take.
 constexpr int kSecondsForAnAnswer = 120;
 constexpr std::chrono::milliseconds kPauseAfterFailedAccept{100};
 
-/// A socket that `attach` (bind or connect) has been called for; invalid, with errno, if that fails. The
-/// address of a socket has 108 bytes at most, so it names the folder by a descriptor.
+/// Creates a socket, and calls `attach` (bind or connect). On failure, returns an invalid
+/// descriptor and sets errno. The address goes through /proc/self/fd to fit into 108 bytes.
 storage::FileDescriptor AttachDevSocket(const std::string& folder,
                                         int (*attach)(int, const sockaddr*, socklen_t)) {
   const storage::FileDescriptor directory(::open(folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
@@ -43,7 +43,7 @@ storage::FileDescriptor AttachDevSocket(const std::string& folder,
   return works ? std::move(line) : storage::FileDescriptor();  // Closing leaves errno unchanged.
 }
 
-/// Empty: the other end has closed. Nothing: no message came in time.
+/// Returns "" if the peer has closed the connection, and nullopt after a timeout.
 std::optional<std::string> ReceiveDevMessage(int line, int seconds) {
   const timeval limit{.tv_sec = seconds, .tv_usec = 0};
   (void)::setsockopt(line, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
@@ -60,7 +60,8 @@ std::optional<std::string> ReceiveDevMessage(int line, int seconds) {
 }
 
 void SendDevMessage(int line, const std::string& message) {
-  (void)::send(line, message.data(), message.size(), MSG_NOSIGNAL);  // The answer shows a loss.
+  // A loss shows as a missing reply.
+  (void)::send(line, message.data(), message.size(), MSG_NOSIGNAL);
 }
 
 }  // namespace
@@ -68,7 +69,7 @@ void SendDevMessage(int line, const std::string& message) {
 Status TakeDevOrders(const std::string& folder,
                      std::function<Result<std::string>(const std::string& order)> obey) {
   const std::string path = folder + kDevSocket;
-  EndDevOrders(folder);  // A process that was killed has left its socket.
+  EndDevOrders(folder);  // A killed process may have left its socket.
   storage::FileDescriptor listener = AttachDevSocket(folder, ::bind);
   if (!listener.valid() || ::chmod(path.c_str(), 0600) != 0 ||
       ::listen(listener.get(), kOrderBacklog) != 0) {

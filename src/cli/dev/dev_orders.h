@@ -1,6 +1,7 @@
 #pragma once
-// Orders such as "kill 3" from another command to a running `cairn dev`. They cross the Unix socket dev.sock
-// in its folder, which only its user may open. A connection has one order and one answer.
+// Carries requests such as "kill 3" from other commands to a running `cairn dev`, over the Unix
+// socket dev.sock in its folder. Only the same user may connect. Each connection carries one
+// request and one reply.
 
 #include <functional>
 #include <string>
@@ -11,24 +12,24 @@
 
 namespace cairn::cli {
 
-/// The order to stop all nodes and `cairn dev` itself. It gets no answer but the end of that process.
+/// Stops all nodes and `cairn dev` itself. There is no reply; the connection closes at the exit.
 inline constexpr char kStopAll[] = "stop";
-/// The order whose answer is DevStatusJson (dev_site.h).
+/// The reply is the result of DevStatusJson (dev_setup.h).
 inline constexpr char kDevStatus[] = "status";
 
-/// From now until the process ends, calls `obey` for each order, in a thread of its own. Requires: this
-/// process has claimed the folder (config/running_dev.h).
+/// Listens until the process exits, and calls `handler` on a new thread for each request.
+/// Requires: this process has claimed the folder (config/running_dev.h).
 Status TakeDevOrders(const std::string& folder,
                      std::function<Result<std::string>(const std::string& order)> obey);
-/// Removes the socket.
 void EndDevOrders(const std::string& folder);
 
-/// Returns the answer. Unavailable if no `cairn dev` runs in the folder.
+/// Returns the reply. Returns kUnavailable if no `cairn dev` is running in the folder, kDenied if
+/// it belongs to another user, and kUnknownOutcome if no reply arrives.
 Result<std::string> SendDevOrder(const std::string& folder, const std::string& order);
 
-/// Calls `run` with "COMMAND N" for each node, or with the command alone if there are no nodes. Returns the
-/// answers, joined by newlines, or all errors. `kill`, `stop` and `start` continue after a node that is already in that
-/// state or does not exist. Any other error ends the series.
+/// Calls `run` with "COMMAND N" for each node, or with the bare command if `nodes` is empty.
+/// Returns the replies joined by newlines, or all errors. Stops at the first error, except that
+/// `kill`, `stop` and `start` continue past a node that is already in that state or does not exist.
 Result<std::string> OrderEachNode(
     const std::string& command, const std::vector<NodeId>& nodes,
     const std::function<Result<std::string>(const std::string& order)>& run);

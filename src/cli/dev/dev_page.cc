@@ -26,7 +26,7 @@ namespace {
 constexpr unsigned kDevInspectSeconds = 30;
 constexpr std::size_t kDevInspectBytes = std::size_t{256} << 20;
 
-/// An order takes its time, so it runs beside the loop.
+/// Runs the action on a new thread, so that it does not block the loop.
 void ServeDevOrder(net::http::ExchangePtr exchange, const DevPage::FindOrder& find,
                    net::http::Loop* loop) {
   const net::http::Request& request = exchange->request();
@@ -55,8 +55,8 @@ net::http::Reply ServePage(const net::http::Request& request, const config::Clus
   return door::PageReply(*file, door::OriginsOf(node::FactsOf(cluster, 0, port).sites));
 }
 
-/// If the cluster has keys, only an admin may give orders and read disks. A node checks the token
-/// of a relayed request itself.
+/// If the cluster has keys, only an admin may run commands and read disks. The node itself checks
+/// the token of a relayed request.
 door::TokenRule AskAdmins(const config::Cluster& cluster) {
   if (!cluster.has_keys()) {
     return {};
@@ -121,7 +121,7 @@ net::http::Reply DevDiskReply(const std::string& directory) {
     return {.status = 400, .body = text::Dump(disk)};
   }
   for (text::Json& block : disk["blocks"]) {
-    // A short first request is enough for the page to name the block.
+    // The page needs only the first request to label a block, and only if it is short.
     constexpr std::size_t kMaxRequestBytes = 1024;
     const text::Json requests = block["requests"];
     if (!requests.empty() && text::Dump(requests.front()).size() <= kMaxRequestBytes) {

@@ -1,5 +1,6 @@
 #pragma once
-// The HTTP port of `cairn dev`: the page, the commands of its buttons, the disks of stopped nodes, and the relay.
+// The HTTP server of `cairn dev`. It serves the web page, the commands behind its buttons, the disk
+// contents of stopped nodes, and the relay to the nodes (dev_relay.h).
 
 #include <filesystem>
 #include <functional>
@@ -15,12 +16,13 @@
 
 namespace cairn::cli {
 
+/// A parsed command such as "start 3". Returns a message for the user, which may be empty.
 using DevOrder = std::function<Result<std::string>()>;
 
-/// It must live until the process ends, because its threads are detached.
+/// Must live until the process exits, because its threads are detached.
 class DevPage {
  public:
-  /// Returns the work for a line such as "start 3", or null for an unknown command.
+  /// Returns null for an unknown command.
   using FindOrder = std::function<DevOrder(const std::string& line)>;
 
   DevPage(const DevSite* site, FindOrder find, const std::function<void(const std::string&)>& warn);
@@ -32,10 +34,10 @@ class DevPage {
   const DevSite* const site_;
   const FindOrder find_;
   const door::TokenRule tokens_;
-  config::Cluster file_;  // The cluster file when it was last valid.
-  // The requests that wait for a node's directory. They share one read.
+  config::Cluster file_;  // The last valid version of the cluster file.
+  // The requests that are waiting for a read of each node's directory. They share one read.
   std::map<NodeId, std::vector<net::http::ExchangePtr>> readers_;
-  // The last reply for each node, and the time of the last change to its directory before that read.
+  // For each node, the directory's modification time before the last read, and that read's reply.
   std::map<NodeId, std::pair<std::filesystem::file_time_type, net::http::Reply>> replies_;
   net::http::Loop loop_;
   DevRelay relay_{&loop_};

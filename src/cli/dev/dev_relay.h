@@ -1,8 +1,8 @@
 #pragma once
-// Connects the page of `cairn dev` to the nodes' HTTP ports, so that a tunnel needs only the page's port.
-//
-// A browser opens at most six connections to one port, which the nodes' event streams and waiting writes would
-// use up. So all replies share one stream, the page's channel. docs/reference/http.md describes the protocol.
+// Relays requests from the page of `cairn dev` to the nodes' HTTP ports, so that a tunnel needs
+// only the page's port. A browser opens at most six connections to a port, and event streams and
+// pending writes would use them up. So all replies share one stream, the page's channel. See
+// docs/reference/http.md for the protocol.
 
 #include <cstdint>
 #include <map>
@@ -15,7 +15,7 @@
 
 namespace cairn::cli {
 
-/// For the loop's thread only.
+/// Must be used only on the loop's thread.
 class DevRelay {
  public:
   explicit DevRelay(net::http::Loop* loop) : loop_(loop) {}
@@ -24,7 +24,8 @@ class DevRelay {
   Status Serve(const net::http::ExchangePtr& exchange, const config::Cluster& file);
 
  private:
-  using CallId = std::pair<std::string, std::uint64_t>;  // The channel, and the page's number.
+  // The channel, and the page's number for the call.
+  using CallId = std::pair<std::string, std::uint64_t>;
   struct Call {
     Call(net::http::Loop* loop, int fd, std::string request)
         : socket(loop, fd), unsent(std::move(request)) {}

@@ -52,7 +52,7 @@ Status PrepareDevSite(const DevCommand& command, DevSite* site) {
     return Status::Other("can't create the folder " + site->folder + ": " + error.message() +
                          "; name a folder that you may write");
   }
-  // A script that sets CAIRN_CONFIG must not redirect the commands of others in its working directory.
+  // A script that sets CAIRN_CONFIG must not redirect other commands in its working directory.
   const config::RunningDev dev{
       .folder = site->folder,
       .started_in = config::IsClusterFileNamed("") ? "" : storage::AbsolutePath("."),

@@ -1,5 +1,5 @@
 #pragma once
-// What `cairn dev` sets up before it starts a node: its folder, its cluster file and its ports.
+// Prepares the folder, the cluster file and the ports of `cairn dev` before any node starts.
 
 #include <cstdint>
 #include <map>
@@ -18,26 +18,27 @@ namespace cairn::cli {
 inline constexpr char kDevLog[] = "/dev.log";
 
 struct DevCommand {
-  std::string directory = config::kDevFolder;  ///< Where the cluster file and the nodes' data are.
-  NodeId nodes = 5;                            ///< Of a new cluster file.
-  std::optional<std::uint16_t> port = {};      ///< Of the page; nothing: 8000, or a free one.
-  std::string listen = {};  ///< The address of the page, HTTP and etcd's API; empty: loopback.
+  std::string directory = config::kDevFolder;  ///< Holds the cluster file and the nodes' data.
+  NodeId nodes = 5;                            ///< The size of a new cluster.
+  std::optional<std::uint16_t> port = {};      ///< The page's port; by default 8000 or a free one.
+  /// The address for the page, HTTP and etcd's API; empty means loopback.
+  std::string listen = {};
   bool free_ports = false;
-  bool background = false;        ///< It implies free ports.
-  Micros timeout = 60 * kSecond;  ///< Of a start in the background.
-  int owner = 0;                  ///< The cluster stops when this process ends; 0: none.
+  bool background = false;        ///< Implies `free_ports`.
+  Micros timeout = 60 * kSecond;  ///< How long to wait until the cluster serves.
+  int owner = 0;                  ///< The cluster stops when this pid exits; 0 means none.
   bool json = false;
-  bool verbose = false;  ///< A terminal shows the whole log.
+  bool verbose = false;  ///< Shows the whole log on a terminal.
 };
 
 struct DevSite {
   std::string folder;  ///< Absolute.
   config::Cluster cluster;
-  std::uint16_t port = 0;  ///< Of the page.
-  std::string listen;      ///< As in DevCommand.
+  std::uint16_t port = 0;  ///< The page's port.
+  std::string listen;      ///< As in DevOptions.
   bool background = false;
   bool is_new = false;    ///< No node has data, so the cluster is about to form.
-  bool is_found = false;  ///< Commands in the working directory use this cluster unasked.
+  bool is_found = false;  ///< Commands in the working directory use this cluster by default.
   HeldPorts ports;
   std::unique_ptr<config::DevPresence> presence;
 
@@ -47,18 +48,19 @@ struct DevSite {
   }
 };
 
-/// Usage if the cluster file is wrong, or if the folder or the ports are in use.
+/// Returns kUsage if the cluster file is invalid, or if the folder or the ports are in use.
 Status PrepareDevSite(const DevCommand& command, DevSite* site);
 
-/// How the user reaches the cluster: whole lines.
+/// Returns lines that tell the user how to reach the cluster.
 [[nodiscard]] std::string DevSiteText(const DevSite& site);
-/// Fields: ok cluster_file log pid page nodes; each node has id host client_port http_port etcd_port.
+/// Returns `ok`, `cluster_file`, `log`, `pid`, `page` and `nodes`. Each node has `id`, `host`,
+/// `client_port`, `http_port` and `etcd_port`.
 [[nodiscard]] text::Json DevSiteJson(const DevSite& site);
-/// Returns DevSiteJson for the present cluster file. Each node also has `pid`, which is null
+/// Like DevSetupJson, but reads the current cluster file. Each node also has `pid`, which is null
 /// unless `pids` has the node.
 [[nodiscard]] Result<text::Json> DevStatusJson(const DevSite& site,
                                                const std::map<NodeId, int>& pids);
-/// Returns whole lines for the result of DevStatusJson.
+/// Formats the result of DevStatusJson as lines of text.
 [[nodiscard]] std::string DevStatusText(const text::Json& status);
 
 }  // namespace cairn::cli

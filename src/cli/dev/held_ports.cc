@@ -32,7 +32,7 @@ Result<std::uint16_t> HeldPorts::Choose() {
   storage::FileDescriptor holder = NewPortHolder();
   sockaddr_in address{};
   socklen_t size = sizeof address;
-  // With SO_REUSEADDR before the bind, the kernel could choose a port that somebody else holds.
+  // With SO_REUSEADDR set before the bind, the kernel could pick another process's reserved port.
   if (!holder.valid() || !BindToLoopback(holder.get(), 0) || !AllowListener(holder.get()) ||
       ::getsockname(holder.get(), reinterpret_cast<sockaddr*>(&address), &size) != 0) {
     return Status::Other("can't get a free port at 127.0.0.1: " + storage::ErrnoText(errno));

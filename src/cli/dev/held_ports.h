@@ -1,7 +1,7 @@
 #pragma once
-// Ports of 127.0.0.1 that stay free for the nodes of `cairn dev`, also while a node is down. This process
-// binds a socket to each and never listens. So the kernel gives the port to nobody who asks for a free one,
-// and a node, which sets SO_REUSEADDR, can still listen there.
+// Reserves loopback ports for local nodes, even while a node is down, by binding a socket to each
+// port without listening. The kernel then never hands the port out as a free one, but a node, which
+// sets SO_REUSEADDR, can still listen there.
 
 #include <cstdint>
 #include <vector>
@@ -13,9 +13,9 @@ namespace cairn::cli {
 
 class HeldPorts {
  public:
-  /// Holds a port that nobody uses.
+  /// Reserves a free port, and returns it.
   Result<std::uint16_t> Choose();
-  /// False if another process listens there. Port 0 stands for none.
+  /// Returns false if the port is in use. Does nothing for port 0.
   [[nodiscard]] bool Hold(std::uint16_t port);
 
  private:
