@@ -37,10 +37,10 @@ Result<config::Cluster> WriteTestClusterFile(const std::string& path, std::uint1
   file.allow_faults = true;
   file.insecure = true;  // The application may switch users, and the data is disposable.
   config::NodeAddress& node = file.nodes.emplace_back(PlannedNode(kTestNode));
-  const Status chosen = ChooseFreePorts(&node, ports);
+  CAIRN_RETURN_IF_ERROR(ChooseFreePorts(&node, ports));
   node.etcd_port = etcd_port != 0 ? etcd_port : node.etcd_port;
-  const Status written = chosen.ok() ? RewriteDevFile(file, "") : chosen;
-  return written.ok() ? config::LoadCluster(path) : written;
+  CAIRN_RETURN_IF_ERROR(RewriteDevFile(file, ""));
+  return config::LoadCluster(path);
 }
 
 /// Points the command's clients to this cluster, and unsets credentials meant for another cluster.
@@ -112,12 +112,10 @@ void TestCluster::WriteToNodeLog(const std::string& line) {
 }
 
 Status TestCluster::StartNode() {
-  const Status started = nodes_->Start(kTestNode);
+  CAIRN_RETURN_IF_ERROR(nodes_->Start(kTestNode));
   const auto node_runs = [this] { return CheckNodeRuns(); };
-  const Status ready = started.ok()
-                           ? Await(&*client_, {.signs = true}, kTestNodeTimeout, node_runs).status
-                           : started;
-  return ready.ok() ? Poll() : ready;
+  CAIRN_RETURN_IF_ERROR(Await(&*client_, {.signs = true}, kTestNodeTimeout, node_runs).status);
+  return Poll();
 }
 
 Status TestCluster::CheckNodeRuns() {

@@ -355,11 +355,11 @@ Status BeginDev(const DevCommand& command, DevStarter* starter) {
                          "; give --owner the id of a running process, such as $$ in a shell");
   }
   DevSite site;
-  Status status = PrepareDevSite(command, &site);
-  if (status.ok() && starter != nullptr) {
-    status = LogTo(site.log());
+  CAIRN_RETURN_IF_ERROR(PrepareDevSite(command, &site));
+  if (starter != nullptr) {
+    CAIRN_RETURN_IF_ERROR(LogTo(site.log()));
   }
-  return status.ok() ? ServeDev(command, &site, &owner, starter) : status;
+  return ServeDev(command, &site, &owner, starter);
 }
 
 }  // namespace

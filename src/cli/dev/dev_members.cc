@@ -32,14 +32,14 @@ Status MakeWayAt(const std::string& path, Slot admitted) {
 /// Moves an old data directory aside, and saves the new member's key if it has one.
 Status FurnishDevNode(const config::Cluster& file, NodeId node,
                       const std::optional<keys::KeyFile>& key, Slot admitted) {
-  Status status = MakeWayAt(config::DefaultDataDirectory(file, node), admitted);
-  if (!status.ok() || !key) {
-    return status;
+  CAIRN_RETURN_IF_ERROR(MakeWayAt(config::DefaultDataDirectory(file, node), admitted));
+  if (!key) {
+    return Status::Ok();
   }
   const std::string path =
       std::filesystem::path(file.path).parent_path() / "keys" / (key->name + ".key");
-  status = MakeWayAt(path, admitted);
-  return status.ok() ? keys::SaveKeyFile(path, *key) : status;
+  CAIRN_RETURN_IF_ERROR(MakeWayAt(path, admitted));
+  return keys::SaveKeyFile(path, *key);
 }
 
 /// Sets or removes the node's entry in the cluster file, and makes the other members reload it.
@@ -86,12 +86,12 @@ Result<std::string> DevMembers::Change(Step step, NodeId node) {
   CAIRN_RETURN_IF_ERROR(opened.status());
   client::Client& client = *opened.value();
   client::Roll roll;
-  Status status = CheckIsDevFile(client.cluster());
-  status = status.ok() ? client::AwaitRoll(client, &roll) : status;
-  if (status.ok() && roll.cluster_key.empty()) {
-    status = Status::Unavailable("the cluster has no key yet: try again in a moment");
+  CAIRN_RETURN_IF_ERROR(CheckIsDevFile(client.cluster()));
+  CAIRN_RETURN_IF_ERROR(client::AwaitRoll(client, &roll));
+  if (roll.cluster_key.empty()) {
+    return Status::Unavailable("the cluster has no key yet: try again in a moment");
   }
-  return status.ok() ? (this->*step)(client, roll, node) : status;
+  return (this->*step)(client, roll, node);
 }
 
 Result<std::string> DevMembers::AddWith(client::Client& client, const client::Roll& roll,
@@ -116,9 +116,9 @@ Result<std::string> DevMembers::AddWith(client::Client& client, const client::Ro
   }
   const auto start = [&](const client::Roll& now) {
     nodes_->End(node, SIGTERM);  // A removed node may still run.
-    Status status = FurnishDevNode(client.cluster(), node, key, now.table.changed);
-    status = status.ok() ? RelistDevNode(client, now, node, entry) : status;
-    return status.ok() ? nodes_->Start(node) : status;
+    CAIRN_RETURN_IF_ERROR(FurnishDevNode(client.cluster(), node, key, now.table.changed));
+    CAIRN_RETURN_IF_ERROR(RelistDevNode(client, now, node, entry));
+    return nodes_->Start(node);
   };
   const client::MemberOrder order{.kind = client::MemberOrder::Kind::kAdd,
                                   .node = node,

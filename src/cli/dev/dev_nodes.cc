@@ -246,11 +246,10 @@ Status DevNodes::Restart(NodeId node) {
   for (const config::NodeAddress& each : chosen) {
     End(each.id, SIGTERM);
   }
-  Status status;
   for (const config::NodeAddress& each : chosen) {
-    status = status.ok() ? Start(each.id) : status;
+    CAIRN_RETURN_IF_ERROR(Start(each.id));
   }
-  return status;
+  return Status::Ok();
 }
 
 std::map<NodeId, int> DevNodes::Running() {
