@@ -1,4 +1,4 @@
-# Writes a C++ source that holds the files of the page: cmake -DOUT=FILE -DFILES=A,B -P embed.cmake
+# Generates the C++ source that embeds the page's files: cmake -DOUT=FILE -DFILES=A,B -P embed.cmake
 set(types_html "text/html; charset=utf-8")
 set(types_css "text/css; charset=utf-8")
 set(types_js "text/javascript; charset=utf-8")
@@ -26,7 +26,7 @@ endforeach()
 file(WRITE ${OUT} "// Written by embed.cmake from src/node/door/http/page.
 #include \"node/door/http/page.h\"
 
-namespace cairn::door {
+namespace cairn::ports {
 namespace {
 
 ${arrays}
@@ -37,5 +37,5 @@ ${rows}};
 
 std::span<const PageFile> PageFiles() { return kFiles; }
 
-}  // namespace cairn::door
+}  // namespace cairn::ports
 ")

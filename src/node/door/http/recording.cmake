@@ -1,10 +1,11 @@
-# Writes the template of a recording: index.html with its style, its icon and the modules of viewer.js inside.
-# Whoever saves a recording replaces "RECORDING" with the data.   cmake -DOUT=FILE -P recording.cmake
+# Generates the template of a recording: index.html with its style, its icon and the modules of
+# viewer.js inlined. Saving a recording replaces "RECORDING" in the template with the data.
+# Usage: cmake -DOUT=FILE -P recording.cmake
 cmake_minimum_required(VERSION 3.25)
 set(page ${CMAKE_CURRENT_LIST_DIR}/page)
 
-# Appends a module to `script`, after the modules that it imports. All modules then share one scope, so
-# their top-level names must differ. Only the lines that import are removed.
+# Appends a module to `script`, after the modules that it imports, and removes its import lines. All
+# modules then share one scope, so their top-level names must differ.
 function(append_module name)
   if(name IN_LIST appended)
     return()
@@ -40,7 +41,7 @@ function(remove_parts variable begin end)
   endwhile()
   set(${variable} "${text}" PARENT_SCOPE)
 endfunction()
-# A recording has no cluster, so it has none of the parts that need one.
+# A recording has no live cluster, so the parts that need one are removed.
 remove_parts(html " *<section [^>]*data-live" "</section>\n")
 remove_parts(html "<button [^>]*data-live" "</button>")
 remove_parts(html "<dialog " "</dialog>\n")

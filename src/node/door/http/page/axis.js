@@ -1,13 +1,15 @@
-// The scale of a chart: round ticks from zero, in one unit. Pure.
+// Computes the axis of a chart: round ticks from zero, in one unit. Pure.
 
-/** Each unit with its size, the smallest first. */
+/** The units of each quantity as [name, size], smallest first. */
 export const UNITS = {
   rate: [['requests/s', 1]],
   time: [['ms', 0.001], ['s', 1]],
   size: [['KiB', 1024], ['MiB', 1024 ** 2], ['GiB', 1024 ** 3]],
 };
 
-/** For values up to `most`: the unit's name, the value at the top, and three to five ticks as [value, label]. */
+/**
+ * Returns the unit, the top value and 3 to 5 ticks, each [value, label], for values up to `max`.
+ */
 export function buildAxis(max, units) {
   const [unit, size] = units.filter(([, each], i) => i === 0 || each <= max).pop();
   const highest = max > 0 ? max / size : 1;

@@ -1,4 +1,4 @@
-// What a whole recording shows about requests and blocks. Pure. A request is identified by its ID, and a block by its hash.
+// Indexes the requests (by ID) and the blocks (by hash) of a whole recording. Pure.
 
 const HASH_DIGITS = 12;
 export const hashPrefix = ({ hash }) => hash.slice(0, HASH_DIGITS);
@@ -9,8 +9,8 @@ export class Catalog {
     this.blocks = new Map();  // by hash
     this.chain = new Map();  // the hash of the decided block, by slot
     this.decided = new Set();  // hashes
-    this.unchanged = new Set();  // "ID SLOT" of the requests that changed no key. The copy of a retry may be among them.
-    this.firstDisks = new Map();  // by node: its disk while it was down before its first event
+    this.unchanged = new Set();  // "ID SLOT" of each request that changed no key, such as a retry
+    this.firstDisks = new Map();  // by node: its disk before its first event, if the node was down
     for (const { verb, id, request, outcome, slot, decided, blocks = [] } of events) {
       if (request) {
         this.requests.set(id, request);
@@ -35,7 +35,10 @@ export class Catalog {
 
   changedNothing(id, slot) { return this.unchanged.has(`${id} ${slot}`); }
 
-  /** Returns a summary of the block. It has `requests` only if the first request is recorded, or is the cluster's own. */
+  /**
+   * Returns a block's summary. It has `requests` only if the block's first request was recorded or
+   * is an internal request of the cluster.
+   */
   summarizeBlock(hash) {
     const block = this.blocks.get(hash);
     const first = block?.op ? { op: block.op, key: '""' } : this.requests.get(block?.ids[0]);

@@ -1,11 +1,11 @@
-// Adds the client's lane to the events of replay.js. Pure. The lane follows from the recorded requests and replies alone.
+// Derives the client's lane of the timeline from the recorded requests and replies. Pure.
 
 export const CLIENT = -1;
 
-/** Returns the events with those of the client between them. Each step of a write has its `id`, and its summary as `write`. */
+/** Inserts the client's events. Each event of a write gets its `id`, and a summary in `write`. */
 export function addClientEvents(events, catalog) {
   const [pendingByNode, sent, answered] = [new Map(events.map(({ node }) => [node, []])), new Set(), new Set()];
-  const retried = new Set();  // "NODE ID" of the writes that a node's port repeats for its client
+  const retried = new Set();  // "NODE ID" of each write that a node's port retries for its client
   const writeFields = (id) => ({ id, write: catalog.requests.has(id) ? { requests: [catalog.requests.get(id)] } : null });
   return events.flatMap((event) => {
     const { node, verb, id, time } = event;

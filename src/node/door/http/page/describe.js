@@ -1,10 +1,10 @@
-// The state of state.js in words: what is the matter now. Pure.
+// Describes a cluster state (state.js) in English: the headline and its reasons. Pure.
 
 import { capitalize, formatList, formatNodes, plural } from './dom.js';
 
 export const idsWhere = (state, test) => state.nodes.filter(test).map(({ id }) => id);
 
-/** "node 1 is down", "nodes 1 and 2 are down", or nothing for no nodes. */
+/** Returns "node 1 is down" or "nodes 1 and 2 are down", or '' if `ids` is empty. */
 export const clause = (ids, one, many) => (ids.length === 0 ? '' : `${formatNodes(ids)} ${ids.length === 1 ? one : many}`);
 export const sentence = (phrase) => phrase && `${capitalize(phrase)}.`;
 export const joinSentences = (...sentences) => sentences.flat().filter(Boolean).join(' ');
@@ -23,7 +23,7 @@ export const FAULT_DESCRIPTIONS = {
 export const isCutOff = (node) => node.reach === 'alone' || node.reach === 'apart';
 const isDown = (node) => node.isEstablished && !node.up && !node.hidden;
 
-/** What becomes of a write, and why. */
+/** Describes whether writes succeed, and why. */
 export function describeWrites(state) {
   const { leader, quorum, reachedVoters, voters } = state;
   const share = `${reachedVoters} of ${plural(voters, 'voter')}, itself included, and ${quorum} ${quorum === 1 ? 'is' : 'are'} needed`;
@@ -39,7 +39,7 @@ export function describeWrites(state) {
   }[state.writes]();
 }
 
-/** Who does not reach whom. */
+/** Describes partitions, and the nodes without a link to the leader. */
 export function describeNetwork(state) {
   const { groups, leader, mainGroup, majority } = state;
   const indirect = idsWhere(state, (node) => node.reach === 'indirect');
@@ -51,7 +51,7 @@ export function describeNetwork(state) {
     indirect.length > 0 && sentence(`${clause(indirect, 'has', 'have')} no link to node ${leader}, and can learn blocks through other nodes, but not write`));
 }
 
-/** Without a majority: what is left of the data. */
+/** Describes whether acknowledged writes are safe in a cluster without a majority. */
 export function describeDataSafety(state) {
   const lostState = idsWhere(state, (node) => node.lostState);
   return state.voters - lostState.length < state.quorum
@@ -59,7 +59,7 @@ export function describeDataSafety(state) {
     : 'What was acknowledged stays on the disks.';
 }
 
-/** All that is wrong, the worst first. A node is named for its worst trouble only. */
+/** Lists all problems, worst first. A node appears only with its worst problem. */
 export function listProblems(state) {
   const kinds = [
     [isDown, 'is down', 'are down'],
@@ -74,7 +74,7 @@ export function listProblems(state) {
     [(node) => node.faults.length > 0, 'has an injected fault', 'have injected faults'],
   ];
   const worst = (node) => node.isEstablished && kinds.find(([test]) => test(node));
-  // A link is named if no trouble of its ends explains it.
+  // A link is listed only if no problem at either end explains its state.
   const healthy = idsWhere(state, (node) => node.isEstablished && node.active && node.reach === 'direct');
   const links = (linkState) => [...state.links.keys()].filter((name) =>
     state.links.get(name) === linkState && name.split('–').every((id) => healthy.includes(Number(id))));
@@ -85,7 +85,7 @@ export function listProblems(state) {
   ].filter(Boolean);
 }
 
-/** The nodes that have no vote by the table, and those that this page can't ask. */
+/** Describes the nodes that are not voters, and the nodes that this page can't reach. */
 function describeOtherNodes(state) {
   const descriptions = { joining: 'joins, and has no vote yet', learner: 'is a learner, without a vote' };
   return joinSentences(
@@ -94,7 +94,9 @@ function describeOtherNodes(state) {
     sentence(clause(idsWhere(state, (node) => node.hidden), 'runs, but does not answer this page', 'run, but do not answer this page')));
 }
 
-/** `kind` is 'good' only if nothing is wrong, and 'bad' if writes are refused. */
+/**
+ * Returns { kind, words, reason }. `kind` is 'good' if all is well, 'bad' if writes are refused.
+ */
 export function headline(state) {
   const { leader, quorum, voters, writes } = state;
   if (!state.nodes.some((node) => node.up)) {

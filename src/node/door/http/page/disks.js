@@ -1,4 +1,4 @@
-// Draws the grid of disks, for the present (grid.js) or for a step (scene.js).
+// Draws the grid of disks for the live cluster (grid.js) or for a timeline step (scene.js).
 
 import { $, blockLabel, formatCount, h, rem, setChildren } from './dom.js';
 
@@ -11,7 +11,7 @@ export class Disks {
     $('hashes').onchange = () => this.update();
   }
 
-  /** `view` is the cluster or a scene. */
+  /** `view` is a Cluster or a Scene. */
   update(view = this.view, selected = this.selected) {
     Object.assign(this, { view, selected });
     if (!view) {

@@ -1,4 +1,5 @@
-// Elements and words. Nothing here takes markup: what comes from keys and values is always text.
+// Helpers that create DOM elements and format text. None of them parses markup, so keys and values
+// can't inject HTML.
 
 const SVG = 'http://www.w3.org/2000/svg';
 
@@ -17,23 +18,22 @@ function populate(element, properties, children) {
   return element;
 }
 
-/** h('button', {class: 'quiet', onclick: f}, 'Cut') */
+/** Creates an element: h('button', {class: 'quiet', onclick: f}, 'Cut'). */
 export const h = (tag, properties, ...children) =>
   populate(document.createElement(tag), properties, children);
 export const svg = (tag, properties, ...children) =>
   populate(document.createElementNS(SVG, tag), properties, children);
 
-/** Replaces what the element holds. */
 export const setChildren = (element, ...children) => element.replaceChildren(...flattenChildren(children));
 
 export const $ = (id) => document.getElementById(id);
-/** Returns the size of the text in pixels, which follows the window. */
+/** Returns the root font size in pixels, which scales with the window. */
 export const rem = () => parseFloat(getComputedStyle(document.documentElement).fontSize);
 
 export const formatCount = (number) => number.toLocaleString('en');
 export const plural = (number, noun) => `${formatCount(number)} ${noun}${number === 1 ? '' : 's'}`;
 export const formatTime = (ms) => new Date(ms).toLocaleTimeString('en-GB');
-/** The local date and time: "2024-05-01 12:00:00". */
+/** Formats the local date and time: "2024-05-01 12:00:00". */
 export const formatDateTime = (ms) => new Date(ms).toLocaleString('sv');
 export const shortHash = (hash) => hash.slice(0, 6);
 
@@ -47,7 +47,7 @@ export function formatBytes(size) {
   return size < 1024 * 1024 ? `${(size / 1024).toFixed(1)} KiB` : `${(size / 1048576).toFixed(2)} MiB`;
 }
 
-/** Seconds as people read them: 0.8 ms, 12 ms, 1.5 s. */
+/** Formats seconds as "0.8 ms", "12 ms" or "1.5 s". */
 export function formatDuration(seconds) {
   if (!Number.isFinite(seconds)) {
     return '–';
@@ -67,10 +67,10 @@ export const formatNodes = (ids) => `node${ids.length === 1 ? '' : 's'} ${format
 export const formatSlots = (first, last) => (first === last ? `slot ${formatCount(last)}` : `slots ${formatCount(first)} to ${formatCount(last)}`);
 /** Escapes invisible characters such as U+202E, which would reorder the text around a key. */
 export const escapeInvisible = (text) => text.replace(/[\p{Cf}\p{Zl}\p{Zp}]/gu, (char) => `\\u{${char.codePointAt(0).toString(16)}}`);
-/** Names the summary of a block by its first request: 'put "color"'. */
+/** Names a block summary after its first request: 'put "color"'. */
 export const blockName = ({ requests: [first] }) =>
   escapeInvisible(!first ? 'no request' : first.may_put ? `put ${first.may_put}` : first.key === '""' ? first.op : `${first.op} ${first.key}`);
-/** Returns a shorter name with the value: 'pay=100', 'del pay'. */
+/** Returns a short label for a block summary, including the value: 'pay=100', 'del pay'. */
 export function blockLabel({ requests: [first], count: total }) {
   const unquote = (quoted) => quoted.replace(/^"(.+)"$/s, '$1');
   const label = !first ? 'empty' : first.value ? `${unquote(first.may_put ?? first.key)}=${unquote(first.value)}`
@@ -81,13 +81,15 @@ export const truncate = (text, length) => ([...text].length > length ? `${[...te
 
 export const capitalize = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 
-/** Keys and values as JSON has them: a text, or bytes that are none. */
+/** Decodes a key or value from its JSON form, which is a string or { base64 }. */
 export function toBytes(value) {
   return typeof value === 'string' ? new TextEncoder().encode(value)
     : Uint8Array.from(atob(value.base64), (c) => c.charCodeAt(0));
 }
-/** Returns at most `most` characters of a key or value. A shortened one ends with its size and a checksum (FNV-1a),
- * so that different ones look different. */
+/**
+ * Returns at most `maxLength` characters of a key or value. Truncated text ends with the size and
+ * an FNV-1a checksum, so that different values look different.
+ */
 export function formatValue(value, maxLength = 120) {
   const bytes = toBytes(value);
   const isText = typeof value === 'string';
@@ -101,15 +103,15 @@ export function formatValue(value, maxLength = 120) {
   const checksum = bytes.reduce((sum, byte) => Math.imul(sum ^ byte, 0x01000193), 0x811c9dc5) >>> 0;
   return `${text.slice(0, maxLength)} … (${size}, checksum ${hex(checksum, 8)})`;
 }
-/** Like shown, but quotes a key that begins or ends with white space. */
+/** Like formatValue, but quotes a key that begins or ends with white space. */
 export const formatKey = (key, maxLength) => (/^\s|\s$/.test(key) ? `"${formatValue(key, maxLength)}"` : formatValue(key, maxLength));
-/** Returns an element with the value, and a button that shows all of a long one. */
+/** Returns an element that shows the value, with a button that expands a truncated value. */
 export function expandable(value, maxLength, format = formatValue) {
   const text = format(value, maxLength);
   const element = h('span', { class: 'value' }, text, text !== format(value, maxLength + 1)
     && [' ', h('button', { type: 'button', class: 'key', onclick: () => setChildren(element, format(value, Infinity)) }, 'Show all')]);
   return element;
 }
-/** For a URL, byte by byte. */
+/** Percent-encodes every byte of a key or value, for use in a URL. */
 export const percentEncode = (value) =>
   Array.from(toBytes(value), (b) => `%${b.toString(16).padStart(2, '0')}`).join('');

@@ -1,4 +1,4 @@
-// One key with its history, to be changed or deleted; or the form for a new key.
+// The editor that changes or deletes a key and lists its history. It also creates new keys.
 
 import { expandable, formatBytes, formatCount, formatDateTime, formatKey, h, percentEncode, plural, setChildren, toBytes } from './dom.js';
 import { detectLineEnds, restoreLineEnds } from './lines.js';
@@ -7,17 +7,17 @@ import { CONDITION_FAILED, putWithConfirmation } from './write.js';
 
 const MAX_KEY_LENGTH = 300;
 const MAX_VALUE_LENGTH = 4000;
-/** New versions push old ones out of a list of this length. */
+/** Once the list has this length, new versions displace the oldest. */
 const MAX_VERSIONS = 1000;
 const MIXED_LINE_ENDS = 'has line ends that this page would change, because they are not all LF or all CR LF: write it with cairn put.';
 
 export class Editor {
-  /** `page` is a reply of /history. */
+  /** `page` is a reply from /history. */
   constructor(keys, key, page = { entries: [], revision: 0 }) {
     Object.assign(this, { keys, cluster: keys.cluster, key });
     this.versions = [];  // newest first, each with its list item
-    this.older = 0;  // the revision at which the history continues; 0: it is complete
-    this.base = null;  // the version that the form was filled from, which is the condition of a write
+    this.older = 0;  // the revision at which the history continues; 0 if it is complete
+    this.base = null;  // the version in the form; a write is conditional on its revision
     this.status = h('p', { class: 'quiet', role: 'status' });
     this.name = h('input', { id: 'key-name', required: true, autocomplete: 'off', spellcheck: 'false' });
     this.crlf = h('input', { type: 'checkbox', id: 'key-crlf' });
@@ -40,7 +40,10 @@ export class Editor {
 
   get draft() { return restoreLineEnds(this.value.value, this.crlf.checked); }
 
-  /** Reads the newest versions, or those from revision `below` down. Reads run in turn, so the history only advances. */
+  /**
+   * Loads the newest versions, or those from revision `below` down. Loads run one at a time, so a
+   * late reply can't replace a newer one.
+   */
   load(below = 0) {
     this.loaded = Promise.resolve(this.loaded).then(async () => {
       if (this.key !== undefined && (below === 0 || below === this.older)) {
@@ -117,7 +120,8 @@ export class Editor {
     } catch (error) {
       if (error.status === CONDITION_FAILED) {
         await this.load();
-        this.base = this.latest;  // The user now sees this version, so another write may replace it.
+        // The user now sees this version, so the next write may replace it.
+        this.base = this.latest;
       }
       this.status.textContent = error.message;
     }
@@ -125,7 +129,7 @@ export class Editor {
   }
 }
 
-/** Pasted lines keep their ends, unless they join lines that are there. */
+/** Adopts the line ends of pasted text, unless the box keeps other lines. Rejects mixed ends. */
 function onPaste(event, crlf, status) {
   const text = event.clipboardData.getData('text/plain');
   const ends = detectLineEnds(text);

@@ -1,19 +1,19 @@
-// What has happened between two states of state.js, in words. Pure. Each consequence that an event names is
-// read from the later state, never assumed from the kind of the event.
+// Describes the changes between two cluster states (state.js) for the page's event list. Pure. Each
+// consequence is read from the later state, never assumed from the kind of event.
 
 import { formatCount, formatList, formatNodes, plural } from './dom.js';
 import { clause, describeDataSafety, describeNetwork, describeWrites, FAULT_DESCRIPTIONS, idsWhere, isCutOff, joinSentences, linksClause, sentence } from './describe.js';
 
 const makeEvent = (words, why, kind) => ({ words, why, kind });
 
-/** Each node's place in the table, as pairs. */
+/** Returns [id, role] for each node that is a member or is leaving. */
 export const memberRoles = (state) => state.nodes.filter((node) => node.role || node.leaves).map((node) => [node.id, node.role || 'leaving']);
 
-/** Equal for two states between which there is no news. */
+/** Returns a string that is equal for two states if there is no event between them. */
 export const fingerprint = (state) => JSON.stringify([state.leader, state.writes, state.base, [...state.links],
   state.nodes.map(({ now, ...node }) => [node, now && now.start])]);
 
-/** The events, oldest first. `lastLeader` has led in `old` or before; 0: no node is known to have. */
+/** Returns the events, oldest first. `lastLeader` is the last known leader up to `old`, or 0. */
 export function describeEvents(old, now, lastLeader) {
   const pairs = now.nodes.map((node) => [old.nodes.find(({ id }) => id === node.id), node]).filter(([oldNode, node]) => oldNode && node.role);
   return [
@@ -43,7 +43,7 @@ export function roleEvents(oldRoles, state) {
 
 function nodeEvents(oldNode, node, old, now) {
   const nodeEvent = (words, why, kind) => makeEvent(`Node ${node.id} ${words}`, why, kind);
-  // If no node answers, the page may be what is cut off.
+  // If no node answers, the page itself may be cut off.
   const effect = joinSentences(old.leader === node.id && 'It was the leader.',
     now.nodes.some(({ up }) => up) && [old.majority && !now.majority && 'The majority is gone.', describeWrites(now)]);
   if (node.hidden) {
@@ -53,11 +53,11 @@ function nodeEvents(oldNode, node, old, now) {
     return [(oldNode.up || oldNode.hidden) && nodeEvent('does not answer any more.', effect, 'bad')];
   }
   if (oldNode.joins || node.joins) {
-    return [];  // The table tells its story.
+    return [];  // roleEvents reports a joining node.
   }
   const start = classifyStart(oldNode, node);
   const lostState = start === 'wiped' || start === 'replaced';
-  // What a new process no longer has was not mended.
+  // A restart clears faults, which must not be reported as repairs.
   const from = start ? { faults: [], lostState: oldNode.lostState || lostState } : oldNode;
   const transition = (test, begins, ends) => (Boolean(test(node)) === Boolean(test(from)) ? null
     : test(node) ? nodeEvent(...begins, 'bad') : ends && nodeEvent(...ends, 'good'));
@@ -77,7 +77,7 @@ function nodeEvents(oldNode, node, old, now) {
   ];
 }
 
-/** How the node has started since `was`; null if it has not, or if its program does not tell. */
+/** Returns the kind of the node's start since `oldNode`, or null if the node reports none. */
 function classifyStart(oldNode, node) {
   const { start } = node.now;
   const earlier = oldNode.now && oldNode.now.start;

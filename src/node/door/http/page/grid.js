@@ -1,11 +1,12 @@
-// The rows of the grid of disks: which block each node holds in each recent slot. Pure.
+// Builds the live grid of disks, which shows each node's block in each recent slot. Pure.
 
 import { formatCount, formatList, formatNodes, formatSlots, formatValue, truncate } from './dom.js';
 
 /**
- * Returns the `width` newest slots and a row for each node of cluster.js. `chain` maps slots to decided blocks.
- * A cell's state is 'empty', 'accepted', 'decided', 'pruned', or 'unknown' if the node has not confirmed that
- * the block is on its disk. Its `variant` is above 0 if the slot has another block with a better claim.
+ * Returns the `width` newest slots and a row for each node of cluster.js. `chain` maps slots to
+ * decided blocks. A cell's state is 'empty', 'accepted', 'decided', 'pruned', or 'unknown' if the
+ * node has not confirmed that the block is on its disk. Its `variant` is above 0 if another block
+ * in the slot is decided or has a later round.
  */
 export function buildGrid(nodes, chain, width) {
   const rows = nodes.map(({ id, up, now, undecided = [], directory }) => {
@@ -24,7 +25,7 @@ export function buildGrid(nodes, chain, width) {
   return { slots: columns, rows };
 }
 
-/** Gives a block of a stopped node's directory the `requests` of a summary. */
+/** Converts a block from a stopped node's directory into a block summary with `requests`. */
 export function summarizeStoredBlock({ first_request: request, ...block }) {
   const quoted = (bytes) => JSON.stringify(truncate(formatValue(bytes), 60));
   const put = request?.op === 'put' ? { put: request.key, value: request.value } : request?.value?.then?.length === 1 && request.value.then[0];
@@ -45,7 +46,7 @@ function buildCell({ source, disk, blocks }, slot, chain) {
   return { state: !block ? 'unknown' : slot <= disk.decided ? 'decided' : 'accepted', block, round };
 }
 
-/** Explains the most notable thing in the grid. Of the nodes that are down, the selected node comes first. */
+/** Explains the most notable part of the grid. Among down nodes, it prefers the selected node. */
 export function gridCaption({ rows }, selected) {
   const silent = rows.filter(({ source, disk, problem }) => source !== 'node' && (disk || problem));
   const row = silent.find(({ id }) => id === selected) ?? silent[0];

@@ -1,4 +1,4 @@
-// Shows the headline, for the present or for a step of the timeline.
+// Shows the headline for the live cluster or for a timeline step.
 
 import { $ } from './dom.js';
 

@@ -1,6 +1,6 @@
-// Line ends. A text box turns each CR LF and each CR into LF, so the page has to put them back.
+// Preserves line ends. A text area turns each CR LF and CR into LF, so the page must restore them.
 
-/** 'lf', 'crlf', or 'mixed' for a text whose line ends a text box can't keep. */
+/** Returns 'lf' or 'crlf', or 'mixed' if the line ends would not survive a text area. */
 export function detectLineEnds(text) {
   if (!text.includes('\r')) {
     return 'lf';
@@ -8,5 +8,5 @@ export function detectLineEnds(text) {
   return /[\r\n]/.test(text.split('\r\n').join('')) ? 'mixed' : 'crlf';
 }
 
-/** What to store for the text of a box. */
+/** Converts the content of a text area into the value to store. */
 export const restoreLineEnds = (text, crlf) => (crlf ? text.replace(/\n/g, '\r\n') : text);

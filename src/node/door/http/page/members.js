@@ -1,4 +1,4 @@
-// The button that adds a node, and what the last change of the members has said.
+// The button that adds a node, and the result of the last membership change.
 
 import { $, h, setChildren } from './dom.js';
 
@@ -25,7 +25,7 @@ export class Members {
     this.command.textContent = freeId > MAX_NODES || !dev ? '' : `cairn dev add ${freeId}`;
   }
 
-  /** `cairn dev` answers when the change is done. */
+  /** Requests a membership change from `cairn dev`, which replies once the change is complete. */
   async change(path) {
     this.busy = true;
     this.status.textContent = '';

@@ -1,4 +1,4 @@
-// Fetches the receipt of a version or the proof of a key, verifies it in the browser, and offers it as a file.
+// Fetches a receipt or a proof of a key, verifies it in the browser, and offers it as a file.
 
 import { h, percentEncode, setChildren } from './dom.js';
 

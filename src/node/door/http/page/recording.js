@@ -1,16 +1,16 @@
-// Keeps the trace events of all nodes, notes where some are missing, and puts them in causal order. Pure.
+// Stores the trace events of all nodes, marks gaps, and sorts the events into causal order. Pure.
 
 const MAX_EVENTS = 10000;
-/** A full recording keeps this many events before and after a fault or an election for as long as it can. */
+/** A full recording prefers to keep this many events before and after a fault or an election. */
 const CONTEXT_EVENTS = 150;
 const NOTABLE_EVENTS = ['crash', 'silent', 'start', 'Prepare', 'AcceptSync'];
 /** A node's state follows from the last event of each of these kinds. */
 const STATE_EVENTS = ['state', 'synced', 'decided', 'start', 'crash', 'silent', 'gap', 'directory'];
-/** A node that goes on within this time was only slow. */
+/** A node that resumes within this time was only slow. */
 const STALL_US = 3e6;
 
 export class Recording {
-  /** Only events for which `isWanted` holds are kept, and at most `limit` of them. */
+  /** Keeps only the events that pass `isWanted`, and at most `limit` of them. */
   constructor(isWanted, limit = MAX_EVENTS) {
     Object.assign(this, { isWanted, limit, lanes: new Map(), added: 0, size: 0, latest: 0 });
   }
@@ -19,7 +19,7 @@ export class Recording {
     return this.lanes.get(node) ?? this.lanes.set(node, { events: [], number: 0, ended: true }).get(node);
   }
 
-  /** Takes the `start` of a node's status, and events of its stream. Events may be repeated. */
+  /** Adds the `start` from a node's status and the events from its stream. Ignores duplicates. */
   ingest(node, start, events) {
     const lane = this.lane(node);
     if (start && start.time !== lane.started) {
@@ -37,20 +37,20 @@ export class Recording {
     this.markAlive(node);
   }
 
-  /** Notes that the node has run until now. If it is lost next, its silence is placed here. */
+  /** Records that the node has run until now. A later `silent` event gets this time. */
   markAlive(node) {
     this.latest += 1;
     this.lane(node).alive = this.latest;
   }
 
-  /** Notes that the node no longer answers, unless it has reported its crash. */
+  /** Records that the node no longer answers, unless it has reported its crash. */
   markSilent(node, before = Infinity) {
     if (!this.lane(node).ended) {
       this.add(node, { verb: 'silent', time: Math.min(this.lane(node).alive, before) });
     }
   }
 
-  /** Takes what the data directory of a stopped node holds, without keys and values. */
+  /** Records the contents of a stopped node's data directory, without keys and values. */
   addDirectory(node, { promised, accepted, tip, decided, blocks }) {
     const last = this.lane(node).events.at(-1);
     if (this.lane(node).ended && last?.verb !== 'directory') {
@@ -74,7 +74,10 @@ export class Recording {
     }
   }
 
-  /** Replaces old events, ordinary ones first, by an `omitted` event and the hidden events that give the state after it. */
+  /**
+   * Drops a quarter of the events, old and ordinary ones first. Each dropped run leaves an
+   * `omitted` event, and hidden events that preserve the node's state.
+   */
   omitQuarter() {
     const all = this.all().sort((a, b) => a.time - b.time);
     const isNear = new Uint8Array(all.length).fill(1, -all.length / 4);
@@ -95,7 +98,7 @@ export class Recording {
     this.size = this.all().length;
   }
 
-  /** Takes the events of a saved recording. */
+  /** Adds the events of a saved recording. */
   load(events) { events.forEach((event) => this.add(event.node, event)); }
 
   /** Continues a recording whose `lanes` were saved as an array. */
@@ -109,7 +112,7 @@ export class Recording {
   /** Returns all events, node by node. */
   all() { return [...this.lanes.values()].flatMap(({ events }) => events); }
 
-  /** Returns copies of all events. A message comes before its arrival even if the nodes' clocks differ. */
+  /** Returns copies of all events. A message precedes its arrival even if clocks differ. */
   ordered() {
     const queues = [...this.lanes.values()].map(({ events }) => events.flatMap((event, i) => expand({ ...event }, events[i + 1])));
     pairMessages(queues.flat());
@@ -121,7 +124,10 @@ export class Recording {
   }
 }
 
-/** Completes a start by the node's first state and by its replay, and removes a silence that the node's next event disproves. */
+/**
+ * Adds the node's first state and a `replay` event to a start. Removes a `silent` event that the
+ * node's next event disproves.
+ */
 function expand(event, next) {
   if (event.verb === 'start') {
     const { blocks, role } = next?.disk && next.disk.tip === event.tip && next.disk.accepted === event.accepted ? next : {};
@@ -134,7 +140,10 @@ function expand(event, next) {
 
 const byFirstEvent = (queues) => queues.filter((queue) => queue.length > 0).sort((a, b) => a[0].time - b[0].time || a[0].node - b[0].node);
 
-/** Links each arrival with an equal message, by the fields `sent` and `arrival`: the oldest within 0.1 s, or else the nearest. */
+/**
+ * Links each arrival with a matching message, by setting `sent` and `arrival`. Picks the oldest
+ * match within 0.1 s, or else the nearest.
+ */
 function pairMessages(events) {
   const sent = new Map();
   for (const event of events.filter(({ to, cut }) => to && !cut)) {

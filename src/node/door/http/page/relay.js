@@ -1,4 +1,4 @@
-// Calls a node through `cairn dev` (cli/dev/dev_relay.h), which passes on the bytes of HTTP/1.0 in both directions.
+// Calls a node through `cairn dev` (cli/dev/dev_relay.h), which relays HTTP/1.0 in both directions.
 /* global TextDecoderStream */
 
 const HEAD_END = '\r\n\r\n';
@@ -7,7 +7,7 @@ const calls = new Map();  // The controllers of the unfinished replies, by numbe
 let lastCall = 0;
 let channel = null;  // A promise of the channel's id.
 
-/** The events of a stream, as they come. */
+/** Yields the JSON events of a server-sent event stream as they arrive. */
 export async function* readEvents(reply) {
   const reader = reply.body.pipeThrough(new TextDecoderStream()).getReader();
   for (let text = '';;) {
@@ -21,13 +21,13 @@ export async function* readEvents(reply) {
   }
 }
 
-/** Returns false if the call had already ended. */
+/** Closes or fails the call's reply stream. Returns false if the call had already ended. */
 function endCall(call, error) {
   calls.get(call)?.[error ? 'error' : 'close'](error);
   return calls.delete(call);
 }
 
-/** Passes the channel's id to `opened`, and then delivers the replies until the connection ends. */
+/** Passes the channel's id to `onOpen`, then delivers replies until the connection ends. */
 async function listen(onOpen) {
   try {
     const events = readEvents(await fetch('relay', { method: 'POST' }));
@@ -46,7 +46,7 @@ async function listen(onOpen) {
   [...calls.keys()].forEach((call) => endCall(call));
 }
 
-/** As fetch, for a URL such as "relay:3/status". */
+/** Like fetch, but for a URL such as "relay:3/status". */
 export async function relayFetch(url, { method = 'GET', headers, body = '', signal }) {
   const [, node, path] = /^relay:(\d+)(.*)/.exec(url);
   const call = (lastCall += 1);

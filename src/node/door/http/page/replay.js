@@ -1,8 +1,9 @@
-// Derives the state of every node after each recorded event. Pure. What the events do not show stays unknown.
+// Derives each node's state after each recorded event. What the events don't show stays unknown.
+// Pure.
 
 import { Catalog, hashPrefix } from './catalog.js';
 
-/** Only this many of the newest slots of a disk are followed. */
+/** Number of the newest slots that are tracked for each disk. */
 const TRACKED_SLOTS = 64;
 
 /**
@@ -10,26 +11,28 @@ const TRACKED_SLOTS = 64;
  *   up       true, false, or null if unknown
  *   role     as in its status, or null if unknown
  *   decided  the newest slot that it knows as decided
- *   links    as in its status, or null if unknown. `cuts` lists the cut ones, and `lost` those that were up and are silent
- *   faults   the names of its injected faults. `full` is set if its disk is full
+ *   links    as in its status, or null if unknown
+ *   cuts     the peers whose link is cut; `lost` has those whose link was up and is silent
+ *   faults   the names of its injected faults; `full` is set if its disk is full
  *   table    null if unknown, or { at, members }
- *   disk     null if unknown, or { promised, accepted, tip, decided, hashes }. `decided` is the slot that is stored as
- *            decided, and `hashes` maps slots to the hashes of their blocks
- *   isStale  it has stopped answering, so its disk may hold more
+ *   disk     null if unknown, or { promised, accepted, tip, decided, hashes }. `decided` is the
+ *            slot that is stored as decided, and `hashes` maps slots to block hashes
+ *   isStale  it has stopped answering, so its disk may hold more than `disk` shows
  */
 export const UNKNOWN = { up: null, role: null, decided: 0, links: null, cuts: [], lost: [], faults: [], full: false, table: null, disk: null, isStale: false };
 
-/** Returns the newest table of members that one of the nodes has. */
+/** Returns the newest table of members that any node has. */
 export const newestTable = (states) => [...states.values()].map((state) => state?.table).filter(Boolean).sort((a, b) => b.at - a.at)[0];
 
 /**
- * Takes events in causal order. Returns their facts, and sets on each event:
- *   state     the state of its node after it
+ * Replays events that are in causal order. Returns their Catalog, and sets on each event:
+ *   state     the state of its node after the event
  *   next      the next event of its node
  *   changes   on a state event: what has changed, as [kind, details]
  *   repeats   on a sync that changes neither ballots nor blocks
  *   adopts    on a sync that accepts the log in a new ballot
- *   lost      on a sync that removes an undecided block: { slot, block, winner, isReplaced, retriedIn }
+ *   lost      on a sync that removes an undecided block:
+ *             { slot, block, winner, isReplaced, retriedIn }
  *   survived  on a new leader's decision of adopted blocks: { first, slot, block, holders }
  */
 export function replay(events) {
@@ -55,7 +58,7 @@ export function replay(events) {
   return catalog;
 }
 
-/** Returns the state of each node that has an event, after the events up to and including `last`. */
+/** Returns the state of each node that has events up to and including `last`. */
 export function stateAt(events, last) {
   return new Map(events.slice(0, events.indexOf(last) + 1).map(({ node, state }) => [node, state]));
 }
@@ -65,7 +68,10 @@ function makeDisk({ promised = null, accepted = null, tip = 0, decided = 0 }, bl
   return { promised, accepted, tip, decided, hashes: new Map(hashes.filter(([slot]) => slot <= tip && slot > tip - TRACKED_SLOTS)) };
 }
 
-/** Sets `next` and `found`. A disk does not change while its node is down, so the next start or the directory shows it. */
+/**
+ * Sets `next` and `nextDisk` on each event. A disk does not change while its node is down, so the
+ * node's next start or its directory shows the disk as it was at the crash.
+ */
 function lookAhead(events, nextDisks) {
   const next = new Map();
   for (const event of [...events].reverse()) {
@@ -95,7 +101,7 @@ function stateUpdate(before, event) {
     }
     case 'crash':
     case 'silent': {
-      // Somebody may have put an older copy of the directory in its place.
+      // The directory may have been replaced with an older copy.
       const isNextDiskValid = nextDisk && !(nextDisk.decided < before.disk?.decided || parseInt(nextDisk.promised, 10) < parseInt(before.disk?.promised, 10));
       const disk = event.when === 'wipe' ? makeDisk({}) : isNextDiskValid ? nextDisk : before.disk;
       return { up: false, disk, decided: disk?.decided ?? before.decided, isStale: verb === 'silent' && !isNextDiskValid };
@@ -112,7 +118,10 @@ function stateUpdate(before, event) {
   }
 }
 
-/** Both ends report a link and all nodes report the members, so only the report that changes the cluster's state counts. */
+/**
+ * Lists a node's state changes. Both ends report a link, and all nodes report the members, so only
+ * the report that changes the cluster's state counts.
+ */
 function listChanges(node, old, now, states) {
   const added = (field, from = old, to = now) => to[field].filter((each) => !from[field].includes(each));
   const agrees = (field) => (peer) => states.get(peer)?.up && states.get(peer)[field].includes(node);
@@ -144,7 +153,7 @@ function describeSync(old, now, catalog) {
   };
 }
 
-/** `promised` has the disk that each node had when it promised the leader's ballot. */
+/** Finds the adopted blocks of a decision. `promised` maps nodes to their disks at the promise. */
 function findSurvivors({ blocks = [] }, promised, catalog) {
   const holdersOf = (block) => [...promised].filter(([, disk]) => disk.hashes.get(block.slot) === block.hash).map(([id]) => id).sort();
   const adopted = blocks.filter((block) => holdersOf(block).length > 0);

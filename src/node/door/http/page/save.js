@@ -1,4 +1,4 @@
-// Saves the recording of the live page as one HTML file. `cairn trace --html` fills the same template.
+// Saves the page's recording as one HTML file. `cairn trace --html` fills the same template.
 
 import { $, h } from './dom.js';
 import { request } from './request.js';

@@ -1,4 +1,5 @@
-// Shows the state at a step (replay.js) in the form that the headline, the ring and the grid of disks take. Pure.
+// Presents the state at a timeline step (replay.js) through the same interface as Cluster, for the
+// headline, the ring and the grid of disks. Pure.
 
 import { formatCount, formatList, formatNodes, formatSlots } from './dom.js';
 import { newestTable, UNKNOWN } from './replay.js';
@@ -6,7 +7,7 @@ import { clause, describeWrites, joinSentences, listProblems, sentence } from '.
 import { assess, linkName, nodeBadge } from './state.js';
 
 export class Scene {
-  /** `states` is the result of stateAt. The grid marks the node of the step, and shows a block that it loses. */
+  /** `states` comes from stateAt. The grid marks the node of `step`, and shows a block it loses. */
   constructor(states, { ids, catalog }, step) {
     const table = newestTable(states);
     const roleOf = (id, source = table) => (source ? source.members.find((member) => member.id === id)?.role ?? null : 'voter');
@@ -18,7 +19,7 @@ export class Scene {
     const all = [...new Set([...ids, ...table?.members.map(({ id }) => id) ?? []])].sort()
       .map((id) => ({ id, ...states.get(id) ?? inferState(id) })).filter(({ id, up }) => up || roleOf(id));
     Object.assign(this, { ids: all.map(({ id }) => id), table, catalog, step, all });
-    // The rules of the live page apply. A node whose state is unknown counts as a follower, so that no outage is guessed.
+    // A node in an unknown state counts as a follower, so that assess() reports no false outage.
     this.state = assess(all.map(({ id, up, role, cuts, lost, faults, full, disk, decided, table: own }) => ({
       id, role: roleOf(id), up: up !== false, removed: role === 'removed', joins: roleOf(id) === 'joining' || (roleOf(id) === 'voter' && roleOf(id, own) !== 'voter'),
       now: { role: role ?? 'follower', quorum: true, ballot: disk?.promised, full, decided, faults: Object.fromEntries(faults.map((name) => [name, true])),
@@ -65,7 +66,7 @@ export class Scene {
     };
   }
 
-  /** Returns the same form as buildGrid in grid.js. */
+  /** Returns a grid in the format of buildGrid in grid.js. */
   grid(width) {
     const last = Math.min(Math.max(width, ...this.all.map(({ disk }) => disk?.tip ?? 0)), Math.max((this.step.lost?.slot ?? Infinity) + 1, width));
     const slots = Array.from({ length: width }, (_, i) => last - width + 1 + i);
@@ -78,12 +79,12 @@ export class Scene {
     if (!disk || slot > disk.tip) {
       return { slot, state: disk && !isStale ? 'empty' : 'unknown' };
     }
-    // A node can learn of a decision before the decided block replaces another one on its disk.
+    // A node may learn of a decision before the decided block replaces another block on its disk.
     const hash = disk.hashes.get(slot) ?? (slot <= disk.decided ? catalog.chain.get(slot) : undefined);
     if (slot <= disk.decided || (slot <= decided && (!hash || catalog.decided.has(hash) || !catalog.chain.has(slot)))) {
       return { slot, state: 'decided', block: catalog.summarizeBlock(hash) };
     }
-    // The block competes with one that is decided by now, or that is accepted in a later ballot.
+    // A rival is a block that is decided by now, or that was accepted in a later ballot.
     const rivalOf = (other) => (other.decided >= slot ? catalog.chain.get(slot)
       : parseInt(other.disk?.accepted, 10) > parseInt(disk.accepted, 10) && other.disk.hashes.get(slot));
     return { slot, state: 'accepted', block: catalog.summarizeBlock(hash), variant: Number(Boolean(hash) && this.all.map(rivalOf).some((rival) => rival && rival !== hash)) };

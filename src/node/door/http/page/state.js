@@ -1,5 +1,5 @@
-// What follows from the nodes' reports: who reaches whom, who leads, whether a write can be decided.
-// Pure, as describe.js is, which puts it into words: no page, no clock, no network.
+// Derives the cluster's state from the nodes' reports: which nodes are connected, which node leads,
+// and whether writes succeed. Pure: it uses no DOM, clock or network.
 
 const CATCH_UP_THRESHOLD = 64;  // blocks
 const VOTING_ROLES = ['leader', 'candidate', 'follower'];
@@ -7,12 +7,12 @@ const VOTING_ROLES = ['leader', 'candidate', 'follower'];
 export const linkName = (a, b) => `${Math.min(a, b)}–${Math.max(a, b)}`;
 
 /**
- * `reports` has for each node, in the order of the ids:
- *   id, role, joins, leaves, removed   its place in the table of members
+ * Returns the cluster's state. `reports` has these fields for each node, sorted by id:
+ *   id, role, joins, leaves, removed   its entry in the table of members
  *   up       it answers this page
- *   hidden   it does not, but other nodes hear it
+ *   hidden   it does not answer this page, but other nodes hear it
  *   now      its last /status, or null
- * `before` is the last result, for what a node can't tell while it is paused or down.
+ * `before` is the previous result, which supplies what a paused or down node can't report.
  */
 export function assess(reports, before = { nodes: [], cuts: [] }) {
   const nodes = reports.map((report) => assessNode(report, before.nodes.find(({ id }) => id === report.id) || {}));
@@ -27,7 +27,7 @@ export function assess(reports, before = { nodes: [], cuts: [] }) {
   const voters = nodes.filter((node) => node.role === 'voter').length;
   const quorum = Math.floor(voters / 2) + 1;
 
-  // Messages are not relayed: a leader needs a link of its own to each voter of its majority.
+  // Messages are not relayed, so a leader needs a direct link to each voter of its majority.
   const electable = active.filter((node) => node.votes && voterNeighbors(node).length >= quorum);
   const leader = electable.filter((node) => claimsToLead(node, nodes)).sort((a, b) => b.round - a.round)[0];
   const best = leader || [...active].sort((a, b) => b.votes * voterNeighbors(b).length - a.votes * voterNeighbors(a).length)[0];
@@ -58,7 +58,7 @@ export function assess(reports, before = { nodes: [], cuts: [] }) {
 function assessNode({ id, role, joins, leaves, removed, up, hidden, now }, old) {
   const live = up ? now : { faults: {} };
   const paused = live.role === 'paused';
-  // A learner hears of its promotion after the others.
+  // A learner learns of its own promotion later than the other nodes.
   const own = (live.members || []).find((member) => member.id === id);
   const isNew = Boolean(joins) || (role === 'voter' && live.role === 'learner' && Boolean(own) && own.role === 'learner');
   const lostState = role === 'voter' && !isNew && (up && !paused ? live.role === 'learner' : Boolean(old.lostState));
@@ -79,7 +79,7 @@ function assessNode({ id, role, joins, leaves, removed, up, hidden, now }, old) 
   };
 }
 
-/** 'up', 'cut' or 'silent', by both ends. */
+/** Returns 'up', 'cut' or 'silent', based on the reports of both ends. */
 function linkState(a, b, wasCut) {
   const reported = [[a, b], [b, a]].filter(([from]) => from.up).map(([from, to]) => from.now.links[to.id]).filter(Boolean);
   if (reported.includes('cut') || (wasCut && !a.up && !b.up)) {
@@ -93,7 +93,7 @@ function claimsToLead(node, nodes) {
     : nodes.some(({ up, now }) => up && now.quorum && now.leader === node.id);
 }
 
-/** The nodes between which there is a way, directly or through others. */
+/** Returns the groups of nodes that are connected, directly or through other nodes. */
 function connectedGroups(nodes, neighbors) {
   const groups = [];
   for (const node of nodes) {
@@ -106,7 +106,7 @@ function connectedGroups(nodes, neighbors) {
   return groups;
 }
 
-/** 'go', or why they do not: 'full', 'held', 'election', 'forming', 'no majority'. */
+/** Returns 'go' if writes succeed, else 'full', 'held', 'election', 'forming' or 'no majority'. */
 function writeStatus(nodes, leader, supporters, quorum) {
   if (leader) {
     const withFreeSpace = supporters.filter((node) => !node.full);
@@ -119,7 +119,7 @@ function writeStatus(nodes, leader, supporters, quorum) {
   return supporters.length >= quorum ? 'election' : 'no majority';
 }
 
-/** What a node of the state is doing: a word for the ring, whether it needs attention, and its progress. */
+/** Returns a node's badge in the ring: its label (`word`), style (`kind`) and `progress`. */
 export function nodeBadge(node, state) {
   const { now } = node;
   const badge = (word, kind, progress) => ({ word, kind, progress });

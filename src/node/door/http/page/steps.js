@@ -1,4 +1,4 @@
-// Turns the events of recording.js into the steps of the timeline, each with a label, a position and a sentence. Pure.
+// Turns recorded events into timeline steps, each with a label, a position and a sentence. Pure.
 
 import { addClientEvents, CLIENT } from './clients.js';
 import { blockLabel, capitalize, escapeInvisible, formatCount, formatList, formatNodes, formatSlots, plural, truncate } from './dom.js';
@@ -13,7 +13,7 @@ const [LETTER_WIDTH, PADDING, SPACE, PAUSE_WIDTH] = [6.8, 12, 5, 24];
 const formatRange = ({ first, slot = 0 }) => formatSlots(first ?? slot, slot);
 const upTo = (slot = 0) => `up to slot ${formatCount(slot)}`;
 const formatPromise = (ballot) => (ballot ? `the promise for ballot ${ballot}` : 'no promise');
-// The label is not shortened, so that the sentences show all that a saved file contains.
+// The label is not truncated, so that the sentences show all that a saved file contains.
 const labelSuffix = (block) => (block?.requests ? ` (${blockLabel(block)})` : '');
 const idsWithRole = (members, ...roles) => members.filter(({ role }) => roles.includes(role)).map(({ id }) => id);
 const CRASHES = {
@@ -23,7 +23,7 @@ const CRASHES = {
   restart: 'restarts itself, to load a checkpoint or to repair its disk',
 };
 
-/** For each change of a node's state (replay.js): its label, and what the node does. */
+/** Maps each kind of state change (replay.js) to a function that returns [label, description]. */
 const CHANGES = {
   cut: (ids) => [`cut ${ids}`, `has its link to ${formatNodes(ids)} cut, in both directions`],
   fixed: (ids) => [`fixed ${ids}`, `has its link to ${formatNodes(ids)} restored`],
@@ -59,7 +59,7 @@ function describeReply({ outcome, unchanged, slot, reason, awaited, retried, wri
       : ['unanswered', label, `answers the client that the write${labelSuffix(write)} ${result}`];
 }
 
-/** For each event that is shown: its style, its label, and what the node does. `to` names the receivers. */
+/** Maps each visible event to a function for [style, label, description]. `to` is the receivers. */
 const STEP_KINDS = {
   Request: (e, to) => ['client', truncate(blockLabel(e.write), 14), `sends ${e.isRetry ? 'the same write' : 'a write'}${labelSuffix(e.write)} to ${to}${
     e.isRetry ? ' again. Its request ID is the same, so it takes effect at most once' : ''}`],
@@ -99,7 +99,7 @@ const STEP_KINDS = {
   omitted: () => ['missing', 'omitted', 'had events here that the page has dropped, because its recording was full. It drops old, ordinary writes first'],
 };
 
-/** These events only give a node's state, or a fact. */
+/** These events get no step. They only update a node's state or the catalog. */
 const HIDDEN_EVENTS = ['directory', 'answers', 'unchanged'];
 export const isRecorded = (event) => Object.hasOwn(STEP_KINDS, event.message ?? event.verb) || [...HIDDEN_EVENTS, 'request', 'reply'].includes(event.verb);
 // An idle sync is shown only if the node crashes after it.
@@ -115,18 +115,18 @@ export const LANDMARKS = {
   'Lost write': ({ lost }) => lost,
 };
 
-/** Returns the indexes of all such steps. */
+/** Returns the indexes of the steps that match the landmark `name`. */
 export function findLandmarks(steps, name) {
-  // If all nodes end in silence, the cluster was stopped, and that is not the crash that a viewer looks for.
+  // If all nodes end in silence, the cluster was stopped, which does not count as a crash.
   const ends = [...new Map(steps.filter(({ node }) => node !== CLIENT).map((step) => [step.node, step])).values()];
   const stops = ends.every(LANDMARKS.Crash) ? ends.filter(({ verb }) => verb === 'silent') : [];
   return steps.flatMap((step, i) => (LANDMARKS[name](step) && !stops.includes(step) ? [i] : []));
 }
 
 /**
- * Takes events in causal order. Returns the steps and all events from left to right, the pauses between them,
- * the total width and the facts. Each event is placed as far left as its causes allow, so what nodes do in
- * parallel lines up.
+ * Lays out events that are in causal order. Returns the steps and all events from left to right,
+ * the catalog, the pauses and the total width. Each event is placed as far left as its causes
+ * allow, so that parallel work lines up.
  */
 export function buildSteps(recorded) {
   const catalog = replay(recorded);
@@ -136,7 +136,7 @@ export function buildSteps(recorded) {
   for (const event of events) {
     const lane = lanes.get(event.node) ?? lanes.set(event.node, { x: 0, position: -1 }).get(event.node);
     if (isHidden(event)) {
-      // After a pause or a gap, a hidden event holds only from now on. Otherwise it follows the lane's last event.
+      // A hidden event follows its lane's last event, but after a pause or a gap it goes last.
       const isNew = event.time - time > PAUSE_US || lane.last?.verb === 'gap';
       event.position = time === null ? lane.position : Math.max(isNew ? width : minX, lane.position);
       Object.assign(lane, { position: event.position, x: Math.max(lane.x, event.position) });
@@ -185,7 +185,10 @@ export function buildSteps(recorded) {
   return { steps: steps.sort(byPosition), events: events.sort(byPosition), catalog, pauses, width: width + PAUSE_WIDTH };
 }
 
-/** Returns true if the event only repeats the lane's last step: a message to another node, or one more block, vote or rejection. */
+/**
+ * Returns true if the event belongs to the lane's last step: the same message to another node, or
+ * one more block, vote or rejection.
+ */
 function isBurst({ step, last }, event) {
   const same = (...fields) => fields.every((field) => step[field] === event[field]);
   if (!same('verb', 'ballot')) {
@@ -201,7 +204,10 @@ function isBurst({ step, last }, event) {
     : event.to > 0 && step.node !== CLIENT && last === step && same('first', 'slot', 'count') && step.slot === (step.last ?? step).slot;
 }
 
-/** Sets `catchesUp` on the arrival of blocks that the node has missed. An AcceptSync also carries blocks in an ordinary election. */
+/**
+ * Sets `catchesUp` on the arrival of blocks that the node has missed. An AcceptSync counts only
+ * after a restart, because it also carries blocks in an ordinary election.
+ */
 function markCatchUp(lane, event) {
   event.catchesUp = event.count > 0 && ['Blocks', 'Part', lane.restarted && 'AcceptSync'].includes(event.message ?? '');
   lane.restarted = LANDMARKS.Restart(event) || (lane.restarted && !event.catchesUp && event.verb !== 'Accepted');

@@ -1,4 +1,4 @@
-// Draws the steps of steps.js, with a lane for the client and for each node, and lets the viewer walk through them.
+// Draws the steps of steps.js in lanes for the client and each node, and lets the user navigate.
 
 import { CLIENT } from './clients.js';
 import { $, formatDuration, formatTime, h, rem, setChildren, svg } from './dom.js';
@@ -7,12 +7,12 @@ import { Scene } from './scene.js';
 import { ARROW_WIDTH, buildSteps, findLandmarks, LANDMARKS } from './steps.js';
 
 const PLAY_INTERVAL_MS = 2000;
-// The drawing scales with the text: one rem has this many of its units. page.css has TOP and LANE in rem.
+// Drawing units per rem, so that the drawing scales with the text. page.css repeats TOP and LANE.
 const UNITS_PER_REM = 14;
 const [TOP, LANE, MARK] = [14, 26.25, 18];
 
 export class Timeline {
-  /** `source` has `recording` and `ids`. `onStep` gets each step's scene and time, or null for the present. */
+  /** `source` has `recording` and `ids`. `onStep` gets each scene and its time, or null if live. */
   constructor(source, onStep) {
     Object.assign(this, { source, onStep, steps: [], at: -1, paused: false, playTimer: null, nextRefresh: 0 });
     $('back').onclick = () => this.go(this.at - 1);
@@ -31,7 +31,7 @@ export class Timeline {
     new ResizeObserver(() => this.scroll()).observe($('lanes'));
   }
 
-  /** Takes what was recorded since the last call. A paused timeline stands still, but can jump to the new steps. */
+  /** Loads newly recorded events. A paused timeline is not redrawn, but can jump to them. */
   load() {
     const { recording, ids } = this.source;
     const version = [recording.added, ids].join();
@@ -49,7 +49,7 @@ export class Timeline {
     }
   }
 
-  /** Like load, but a long recording is redrawn less often, so that the page stays responsive. */
+  /** Like load, but redraws a long recording less often, so that the page stays responsive. */
   refresh() {
     const began = Date.now();
     if (began >= this.nextRefresh) {
@@ -66,7 +66,7 @@ export class Timeline {
     this.show(this.steps.length - 1);
   }
 
-  /** Goes to the last such step, or from such a step to the one before it. */
+  /** Goes to the last landmark of this name, or from such a landmark to the previous one. */
   jump(name) {
     const rank = this.paused ? findLandmarks(this.steps, name).indexOf(this.at) : -1;
     this.paused = true;
@@ -76,7 +76,7 @@ export class Timeline {
     }
     const found = findLandmarks(this.steps, name);
     this.go(found[rank - 1] ?? found.at(-1) ?? Infinity);
-    // The steps that explain the fate of a write come before it.
+    // Keeps the preceding steps in view, which explain why a write survived or was lost.
     const { end, survived, lost } = this.steps[this.at];
     $('lanes').scrollLeft = end * rem() / UNITS_PER_REM - $('lanes').clientWidth * (survived || lost ? 0.85 : 0.5);
   }
@@ -90,7 +90,7 @@ export class Timeline {
     this.show(Math.min(Math.max(index, 0), this.steps.length - 1));
   }
 
-  /** From the last step, it plays the last crash again, beginning with the write that was under way. */
+  /** Plays the steps. At the last step it replays the last crash, from the write in flight. */
   play() {
     const crash = findLandmarks(this.steps, 'Crash').at(-1) ?? -1;
     const request = this.steps.findLastIndex(({ verb }, i) => verb === 'Request' && i < crash);
@@ -165,7 +165,7 @@ export class Timeline {
 const onePerReceiver = (messages) => [...new Set(messages.map(({ to }) => to))].map((to) =>
   messages.find((each) => each.to === to && each.arrival) ?? messages.find((each) => each.to === to));
 
-/** A message without a recorded arrival is dashed, and has no head. */
+/** Draws a message. Without a recorded arrival, the arrow is dashed and has no head. */
 function arrow({ node, to, end, arrival }, y) {
   const [x2, y2] = [arrival?.x ?? end + ARROW_WIDTH, y(to)];
   const angle = (Math.atan2(y2 - y(node), x2 - end) * 180) / Math.PI;

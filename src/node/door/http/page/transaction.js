@@ -5,11 +5,11 @@ import { formatValue } from './dom.js';
 const FIELDS = ['value', 'version', 'created', 'revision', 'lease'];
 const OPTIONS = { previous: 'prev', count_only: 'count', keep_value: 'ignore-value', keep_lease: 'ignore-lease' };
 
-/** Returns the fields of an object as options: " --limit 3 --keys-only". */
+/** Formats the fields of an object as options: " --limit 3 --keys-only". */
 const formatOptions = (fields, quoted) => Object.entries(fields).map(([name, value]) =>
   ` --${OPTIONS[name] ?? name.replace('_', '-')}${value === true ? '' : ` ${name === 'to' ? quoted(value) : value}`}`).join('');
 
-/** Shortens each key and value to `most` characters. */
+/** Returns the lines, with each key and value truncated to `maxLength` characters. */
 export function transactionLines({ compare, then, else: otherwise }, maxLength) {
   const quoted = (bytes) => (typeof bytes === 'string' ? `"${formatValue(bytes.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n'), maxLength)}"` : formatValue(bytes, maxLength));
   const comparison = ({ key, is, ...rest }) => {

@@ -1,4 +1,4 @@
-// The page of a saved recording. recording.cmake puts this module and its imports into index.html.
+// The entry point of a saved recording. recording.cmake inlines it and its imports into index.html.
 
 import { $, h, setChildren } from './dom.js';
 import { Disks } from './disks.js';

@@ -1,12 +1,12 @@
-// The form beside the ring, which writes a key through a node; and the question before a key is overwritten.
+// The form that writes a key through a chosen node, and the dialog that confirms an overwrite.
 
 import { $, formatCount, formatKey, formatTime, formatValue, h, percentEncode, setChildren } from './dom.js';
 
-export const CONDITION_FAILED = 412;  // the status of HTTP
+export const CONDITION_FAILED = 412;  // HTTP status
 const MAX_TEXT_LENGTH = 300;
 const READ_TIMEOUT_MS = 2000;
 
-// The second click of a double click would write again, or press a button that the first click has brought up.
+// A double click's second click would write again, or press a button that the first one revealed.
 document.addEventListener('click', (event) => {
   if (event.detail > 1 && event.target.closest('form button')) {
     event.preventDefault();
@@ -15,11 +15,12 @@ document.addEventListener('click', (event) => {
 }, true);
 
 /**
- * Writes a key that the person takes for new, or for unchanged since `revision`. If it has another value, the
- * person is asked, and only the version that the question has shown is replaced. Null: nothing was written.
+ * Writes a key that the user believes to be new, or unchanged since `revision`. If the key has
+ * another version, asks the user first, and replaces only the version that the dialog showed.
+ * Returns the reply, or null if nothing was written.
  */
 export async function putWithConfirmation(cluster, key, body, { node, revision = 0 } = {}) {
-  // Reads first, because a failed condition also takes a block, which would trigger a planned crash.
+  // Reads first, because a failed condition also takes a block, which would trigger an armed crash.
   let current = await cluster.ask(`/keys?prefix=${percentEncode(key)}`, { timeout: READ_TIMEOUT_MS }, node)
     .then(({ entries }) => entries.find((entry) => entry.key === key) ?? { deleted: true }, () => ({ revision }));
   for (;;) {
@@ -41,7 +42,7 @@ function confirmReplace(key, { value, slot }) {
   const dialog = $('replace');
   const brief = (text) => h('dd', { class: 'value' }, text);
   if (dialog.open) {
-    return false;  // The answer is for the write that has asked.
+    return false;  // The open dialog belongs to another write.
   }
   setChildren(dialog,
     h('h2', { id: 'replace-title' }, 'This key exists. Replace its value?'),
@@ -58,7 +59,7 @@ function confirmReplace(key, { value, slot }) {
 export class WriteForm {
   constructor(cluster) {
     this.cluster = cluster;
-    this.written = new Map();  // the revisions of this form's own writes, which it replaces without a question
+    this.written = new Map();  // revisions of this form's writes, replaced without confirmation
     this.pending = new Map();  // the last unanswered write of each key
     this.sent = 0;
     $('write').addEventListener('submit', (event) => {
@@ -67,7 +68,7 @@ export class WriteForm {
     });
   }
 
-  /** Writes of one key run in turn, or the later one would take the earlier one for another client's. */
+  /** Serializes the writes of a key, so that none mistakes an earlier one for another client's. */
   async submit(key, value) {
     const last = this.pending.get(key);
     if (last?.value !== value) {
