@@ -7,10 +7,11 @@
     proven = cairn_verify.verify(data, "cairn/...")    # raises ProofError
     cairn_verify.demand([proven], prefix=b"audit/", append_only=True)
 
-The exit code is 0 if every file holds, 6 if one does not, and 2 for a mistake in the command.
+The exit code is 0 if all files are valid, 6 if a file is invalid, and 2 for a usage error.
 It is 3 if --key asks for a write that did not happen, or for a key that is proven absent.
 The format is defined in cairn's src/core/chain/proof.h and statement.h, the rules in proof_check.h
-and audit.h.
+and audit.h. A step is a block that changes the signers, and a leg is a signed head with the steps
+that it covers.
 """
 
 import argparse
@@ -41,8 +42,8 @@ except ImportError as missing:
     sys.exit(f"cairn_verify.py: {missing}; install python3-cryptography, or use pip")
 
 MAX_PROOF_BYTES = 8 << 20
-MAX_FILE_BYTES = 2 * MAX_PROOF_BYTES  # With indentation and CR LF.
-MAX_AUDIT_BYTES = 256 << 20  # Of a file with several parts.
+MAX_FILE_BYTES = 2 * MAX_PROOF_BYTES  # Allows for indentation and CR LF.
+MAX_AUDIT_BYTES = 256 << 20  # Size limit of a file with several parts.
 MAX_LINES = 1 << 16
 MAX_LEGS = 20_000
 MAX_SIGNATURE_BYTES = 256 << 10
@@ -76,7 +77,7 @@ WEAK_KEYS = {0, 1, 2**255 - 20, 2**255 - 19, 2**255 - 18} | {
 
 
 class ProofError(Exception):
-    """The file does not hold. `recovery` is a SLOT:HASH that the user may have to accept."""
+    """The proof is invalid. `recovery` is a SLOT:HASH that the user may have to accept."""
 
     def __init__(self, message: str, recovery: Optional[str] = None) -> None:
         super().__init__(message)
@@ -88,7 +89,7 @@ class UsageError(ValueError):
 
 
 class NotFound(Exception):
-    """The file holds, and shows that the key was not written, or did not exist."""
+    """The proof is valid, and shows that the key was not written or did not exist."""
 
 
 @dataclass(frozen=True)
@@ -153,7 +154,7 @@ class Entry:
 
 @dataclass(frozen=True)
 class Entries:
-    """All keys that existed at the revision, from `start` on and before `end`."""
+    """All keys in [start, end) that existed at the revision."""
     start: bytes
     end: bytes  # Empty if the range has no end.
     revision: int
@@ -187,34 +188,34 @@ class Changes:
 
 @dataclass(frozen=True)
 class Continuation:
-    """How a proof continues the file that the auditor has kept. A list is a slot and its nodes."""
+    """How a proof continues the auditor's kept file. A list of signers is (slot, nodes)."""
     kept: "Proven" = field(repr=False)
     first: tuple[int, list[int]]  # The last list of signers in the kept file.
-    smallest: Optional[tuple[int, list[int]]] = None  # Of the later lists.
-    unlinked: tuple[int, ...] = ()  # The sizes of the heads on the way that had no path.
-    recovery: Optional[str] = None  # The last one that the kept file claims.
+    smallest: Optional[tuple[int, list[int]]] = None  # The smallest of the later lists.
+    unlinked: tuple[int, ...] = ()  # The sizes of the heads that had no consistency path.
+    recovery: Optional[str] = None  # The last recovery that the kept file claims.
     base: Optional["Proven"] = field(default=None, repr=False)  # The proof's predecessor.
 
 
 @dataclass(frozen=True)
 class Proven:
     block: Block
-    request: Optional[Request]  # Only a receipt has one.
+    request: Optional[Request]  # None unless the proof is a receipt.
     head: Head
     outcome: Optional[Outcome] = None  # None if the receipt does not show what the request did.
     entries: Optional[Entries] = None
     changes: Optional[Changes] = None
     older: Optional[tuple[int, bytes]] = None  # The size and root of a head that this one extends.
-    abandoned: Optional[int] = None  # The slot at which a recovery left this history.
+    abandoned: Optional[int] = None  # The slot at which a recovery abandoned this history.
     retired: Optional[int] = None  # The slot at which the signing keys were replaced.
     retired_time: Optional[int] = None  # In seconds. None if a recovery replaced the keys.
     signers: "_Signers" = field(default_factory=lambda: _Signers(), repr=False, compare=False)
     after: tuple[int, Optional[bytes]] = (0, None)  # Like `older`, for the auditor's kept head.
     continued: Optional[Continuation] = None  # Set by verify_after().
-    is_older: bool = False  # Than the known head.
-    is_untied: bool = False  # Nothing shows that the known head is of the same history.
+    is_older: bool = False  # The proof's head is older than the known head.
+    is_untied: bool = False  # Nothing shows that the known head belongs to the same history.
     is_unconfirmed: bool = False  # No majority of the known head's keys confirms the later keys.
-    accepted: tuple[str, ...] = ()  # The gaps and changes that demand() was told to accept.
+    accepted: tuple[str, ...] = ()  # The gaps and changes that the caller of demand() accepted.
 
     def digest_of(self, key: bytes) -> Optional[bytes]:
         """Returns the SHA-256 of the value that the request gave the key, or that the key had.
@@ -335,7 +336,7 @@ class _Reader:
 
 
 class _Transaction(_Reader):
-    """A block commits to a transaction in which each value is replaced by its digest."""
+    """Parses a transaction. Its block commits to a copy in which digests replace the values."""
 
     def __init__(self, data: bytes) -> None:
         super().__init__(data)
@@ -395,12 +396,11 @@ class _Transaction(_Reader):
 
 
 def _left_subtree_size(size: int) -> int:
-    """The number of leaves in the left subtree (RFC 6962, section 2.1)."""
+    """Returns the number of leaves in the left subtree (RFC 6962, section 2.1)."""
     return 1 << (size - 1).bit_length() - 1
 
 
 def _root_from_inclusion_path(index: int, size: int, leaf: bytes, path: list[bytes]) -> bytes:
-    """The root that follows from a leaf and its inclusion path."""
     _check(index < size and (size > 1) == bool(path), "a path of hashes has the wrong length")
     if size == 1:
         return _sha256(b"\0", leaf)
@@ -413,9 +413,9 @@ def _root_from_inclusion_path(index: int, size: int, leaf: bytes, path: list[byt
 
 def _roots_from_consistency_path(old: int, size: int, root: Optional[bytes],
                                  path: list[bytes]) -> tuple[bytes, bytes]:
-    """The old and the new root that follow from a consistency path.
+    """Returns the old and the new root that a consistency path implies.
 
-    `root` is the old root as long as the old tree may be a whole subtree, which paths omit."""
+    `root` is the old root while the old tree may be a complete subtree, which paths omit."""
     if old == size:
         rest = path if root is None else [root, *path]
         _check(len(rest) == 1, "a path of hashes has the wrong length")
@@ -448,7 +448,7 @@ def _read_block(reader: _Reader) -> Block:
 
 
 def _read_request(reader: _Reader, block: Block) -> Request:
-    """Reads a request, and checks that the block has it."""
+    """Reads a request, and checks that the block contains it."""
     index, shown, record = reader.number(4), reader.flag(), _Reader(reader.string())
     version, author = record.number(1), b""
     _check(version in (1, 2), "a request is newer than this verifier")
@@ -478,7 +478,7 @@ def _read_request(reader: _Reader, block: Block) -> Request:
 
 
 class _Step:
-    """A block that changes who signs heads."""
+    """A block that changes the keys that sign heads."""
 
     def __init__(self, reader: _Reader) -> None:
         self.block = _read_block(reader)
@@ -501,24 +501,24 @@ class _Step:
             _check(max(self.keys, default=0) < node <= MAX_NODES, "a list of signers is malformed")
             self.keys[node] = key
         value.end()
-        # The walk sets the rest. `openers` have signed `note`, the head that covers this step.
+        # _verify_legs() sets the rest. `confirming_keys` signed `note`, the head above this step.
         self.is_accepted, self.is_closing, self.note = False, False, ""
         self.confirming_keys: dict[int, bytes] = {}
         self.signers: dict[int, bytes] = {}
 
 
 class _Signers:
-    """The keys that sign heads, as of the steps so far."""
+    """Tracks the keys that sign heads while the steps of a proof are applied."""
 
     def __init__(self) -> None:
         self.last, self.regrouped = 0, False
         self.keys: dict[int, bytes] = {}
         self.steps: dict[str, _Step] = {}
-        self.gaps: list[range] = []  # The proof leaves out the steps in these slots.
+        self.gaps: list[range] = []  # The slot ranges whose steps the proof omits.
         self.statement_keys: dict[int, bytes] = {}
 
     def is_recovery(self, step: _Step) -> bool:
-        """Whether the step replaces so many keys that the others can't confirm it."""
+        """Returns whether the step replaces so many keys that the rest can't confirm it."""
         if self.regrouped or step.replaces_all:
             return step.is_marked_recovery
         return len(step.keys) + len(self.keys) // 2 + 1 > len(self.keys)
@@ -602,7 +602,7 @@ def _unconfirmed_keys_error(step: _Step) -> ProofError:
 
 def _verify_legs(reader: _Reader, cluster_key: str, last_note: str, accepted: set[str],
                  accepts_all: bool) -> _Signers:
-    """Follows the changes of signers from the cluster key, and returns those of the last head."""
+    """Follows the changes of signers from the cluster key, and returns the last head's signers."""
     legs, steps_left = reader.number(4), MAX_LEGS
     _check(0 < legs <= MAX_LEGS, "the proof has no list of signers")
     signers = _Signers()
@@ -612,7 +612,7 @@ def _verify_legs(reader: _Reader, cluster_key: str, last_note: str, accepted: se
         steps_left -= count
         _check(steps_left >= 0 and (not note) == (leg == legs - 1), "the proof is malformed")
         steps = [_Step(reader) for _ in range(count)]
-        trusted_steps = 0  # The user knows the hashes of so many steps, which need no signatures.
+        trusted_steps = 0  # Number of steps that need no signatures: the user knows their hashes.
         if before is None:
             _check(steps and cluster_key == "cairn/" + steps[0].block.hash.hex(),
                    "the proof does not begin with the block of the cluster key: it belongs to"
@@ -646,7 +646,7 @@ def _verify_legs(reader: _Reader, cluster_key: str, last_note: str, accepted: se
 
 
 def _verify_statement(reader: _Reader, head: Head, signers: _Signers, *kinds: int) -> _Reader:
-    """Checks that a majority has signed a statement of such a kind, and returns its reader."""
+    """Checks that a majority has signed a statement of one of `kinds`, and returns its reader."""
     body, lines, keys = reader.string(), _parse_note(head.note)[0], signers.keys
     text = f"cairn-statement/v1\n{lines}{base64.b64encode(_sha256(body)).decode()}\n"
     count, last = reader.number(1), 0
@@ -723,7 +723,7 @@ def _step_slot(name: str) -> int:
 
 
 def _excludes_step(proven: Proven, name: str) -> bool:
-    """Whether the proof covers the slot of the step SLOT:HASH, and does not have that step."""
+    """Returns whether the proof covers the slot of the step SLOT:HASH but lacks that step."""
     slot, signers = _step_slot(name), proven.signers
     return (slot < proven.head.size and name not in signers.steps
             and not any(slot in gap for gap in signers.gaps))
@@ -735,14 +735,14 @@ def _root_at(proven: Proven, size: int) -> Optional[bytes]:
 
 
 def _continues(a: Proven, b: Proven) -> Optional[bool]:
-    """Whether the larger head continues the smaller one. None if the files do not show that."""
+    """Returns whether the larger head extends the smaller, or None if the proofs don't show it."""
     old, new = sorted((a, b), key=lambda proven: proven.head.size)
     root = _root_at(new, old.head.size)
     return root == old.head.root if root else None
 
 
 def _has_majority(note: str, listed: dict[int, bytes], keys: dict[int, bytes]) -> bool:
-    """Whether those of the listed keys that are also in `keys` are a majority under the head."""
+    """Returns whether a majority of `listed` has signed the head with keys also in `keys`."""
     try:
         head = _verify_head(note, note.partition("\n")[0], listed)
     except ProofError:
@@ -751,8 +751,8 @@ def _has_majority(note: str, listed: dict[int, bytes], keys: dict[int, bytes]) -
 
 
 def _confirmations(proven: Proven, keys: dict[int, bytes], end: int) -> tuple[bool, bool]:
-    """Whether `keys`, the signers before the slot `end`, confirm the proof or its later keys: by
-    their own majority, and by that of an earlier list."""
+    """Checks whether `keys`, the signers before slot `end`, confirm the proof or its later keys.
+    Returns (confirmed by a majority of `keys`, confirmed by a majority of an earlier list)."""
     for step in proven.signers.steps.values():
         if step.block.slot >= end:
             return (_has_majority(step.note, keys, keys),
@@ -762,7 +762,7 @@ def _confirmations(proven: Proven, keys: dict[int, bytes], end: int) -> tuple[bo
 
 
 def _check_against_known_head(proven: Proven, known: Proven) -> Proven:
-    """Checks a proof against a trusted head, and notes whether it is abandoned or retired."""
+    """Checks a proof against a trusted head, and records whether it is abandoned or retired."""
     own, steps = list(proven.signers.steps.values()), list(known.signers.steps.values())
     _check(own[0].name == steps[0].name, "the head that you know belongs to another cluster")
     cut = next((s.block for s in steps if s.is_closing and _excludes_step(proven, s.name)), None)
@@ -818,7 +818,7 @@ def split_parts(data: bytes) -> list[bytes]:
 
 
 def _normalize_text(data: bytes) -> str:
-    """Removes what mail programs and editors add around lines, where a proof has nothing."""
+    """Strips the white space and byte order marks that mail clients and editors add to lines."""
     text = _decode_file(data, MAX_FILE_BYTES)
     lines = text.removeprefix("\ufeff").strip(" \t\r\n").split("\n", MAX_LINES)
     text = "\n".join(line.removeprefix("\ufeff").strip(" \t\r") for line in lines) + "\n"
@@ -906,7 +906,7 @@ def _new_audit_advice(step: _Step) -> str:
 
 
 def _check_extends(proven: Proven, base: Head, accept_unlinked: Sequence[int]) -> tuple[int, ...]:
-    """Checks that the history extends the head. Returns its size if the path is missing."""
+    """Checks that the proof extends the head `base`. Returns its size if the path is missing."""
     head, root = f"the head of {base.size} blocks", _root_at(proven, base.size)
     _check(proven.head.size >= base.size, f"it is older than {head} that you have kept; for an"
            " earlier proof, name the audit's first file as --after; if it is a new proof, the"
@@ -923,7 +923,7 @@ def _check_extends(proven: Proven, base: Head, accept_unlinked: Sequence[int]) -
 
 
 def _check_after(proven: Proven, base: Proven, accept_unlinked: Sequence[int]) -> Proven:
-    """Checks that the history extends that of `base`, whose last keys confirm all later keys."""
+    """Checks that the proof extends `base`, and that base's last keys confirm all later keys."""
     steps, before = list(proven.signers.steps.values()), list(base.signers.steps.values())[-1]
     for step in steps:
         _check(not step.is_closing
@@ -954,7 +954,7 @@ def _check_after(proven: Proven, base: Proven, accept_unlinked: Sequence[int]) -
 
 def _verify_after(parts: Iterable[Any], cluster_key: str, kept: Proven, accepted: set[str],
                   known: Optional[Proven], accept_unlinked: Sequence[int]) -> list[Any]:
-    """Returns a proof or an error for each part, which is bytes or an error."""
+    """Returns a proof or an error for each part. A part is bytes, or an error to pass on."""
     def check(proven: Proven) -> Proven:
         sizes = proven.after[0], (proven.older or (0,))[0], proven.head.size, kept.head.size
         proven = _check_after(proven, next(filter(None, map(bases.get, sizes))), accept_unlinked)
@@ -967,7 +967,7 @@ def _verify_after(parts: Iterable[Any], cluster_key: str, kept: Proven, accepted
     first = Continuation(kept, (kept.signers.last, sorted(kept.signers.keys)),
                          recovery=next(claimed, None))
     bases = {kept.head.size: replace(kept, continued=first)}
-    # The proof's own recoveries only lead through it. _check_after() does not rely on them.
+    # The proof's own recoveries are accepted here, but _check_after() does not rely on them.
     results = [_attempt(_verify_proof, part, cluster_key, accepted, True) for part in parts]
     for *_, i in sorted((proven.head.size, proven.after[0], i) for i, proven in enumerate(results)
                         if isinstance(proven, Proven)):
@@ -1000,7 +1000,7 @@ def _check_current(proven: Proven, may_be_retired: bool = False) -> None:
 
 
 def compare_heads(known: Proven, newer: Proven) -> str:
-    """Returns a sentence if the head of `newer` continues that of `known`, or raises ProofError."""
+    """Returns a confirmation if the head of `newer` extends `known`, or raises ProofError."""
     small, large, continues = known.head.size, newer.head.size, _continues(known, newer)
     _check(small <= large, f"its head of {large} blocks is behind the known head of {small} blocks")
     if continues is None:
@@ -1022,7 +1022,7 @@ def _missing_part_message(start: Any) -> str:
 
 
 def _find_coverage_error(parts: Sequence[Any], is_audit: bool = False) -> Optional[str]:
-    """Returns the reason why sorted parts do not add up to their range, if there is one."""
+    """Returns the reason why the sorted parts do not cover their range exactly, or None."""
     pairs = [(a, b) for a, b in zip(parts, parts[1:]) if a.next] if is_audit else None
     for low, high in [(parts[0], parts[-1])] if pairs is None else pairs:
         if low.revision != high.revision:
@@ -1039,9 +1039,9 @@ def _find_coverage_error(parts: Sequence[Any], is_audit: bool = False) -> Option
 
 
 def group_parts(proofs: Sequence[Proven]) -> list[list[int]]:
-    """Returns the indexes of the proofs that get one verdict: the parts of a range in their order,
-    all changes of a range in an audit, or a proof by itself. Pass each group to demand(), which
-    checks that no part is missing."""
+    """Groups the indexes of the proofs that share a verdict: the parts of a range in order, all
+    changes of a range in an audit, or a single proof. Pass each group to demand(), which checks
+    that no part is missing."""
     stated: list[Any] = [proven.entries or proven.changes for proven in proofs]
     by_range: dict[object, list[int]] = {}
     for i, part in enumerate(stated):
@@ -1069,8 +1069,8 @@ def _part_end(part: Any) -> Any:
 
 
 def _without_repeats(candidates: list[Any]) -> list[Any]:
-    """A job that runs twice makes overlapping proofs, so this follows the joints back from the last
-    proof. Returns these parts if they show all that the others show, and otherwise all."""
+    """Drops the overlapping proofs that result when an audit job runs twice, by following the links
+    back from the last proof. Returns all proofs if a dropped proof would show anything new."""
     parts: list[Any] = []
     repeats: list[Any] = []
     for part in reversed(sorted(candidates,
@@ -1111,8 +1111,9 @@ def _sort_parts(parts: Sequence[Proven]) -> list[Proven]:
 
 
 def _check_link(before: Proven, part: Proven, base: Proven) -> None:
-    """Two proofs may both extend the kept head and still exclude each other, and the first may show
-    that the kept file's keys are retired. Under the same head, no list can be invented."""
+    """Checks that `part` was made after `before`. Two proofs may both extend the kept head and
+    still contradict each other, and the first may show that the kept file's keys are retired. Under
+    the same head, nobody can forge a list of signers."""
     head, trusted = before.head, before.signers.last
     same = [each for each in (part, base)
             if (each.head.size, each.head.root) == (head.size, head.root)]
@@ -1127,7 +1128,7 @@ def _last_proof(parts: list[Proven]) -> list[Proven]:
 
 
 def _find_gaps(parts: Sequence[Proven]) -> list[tuple[int, int]]:
-    """Returns the revisions that an audit skips between two proofs, or after its kept file."""
+    """Returns the revision ranges that an audit skips between proofs, or after its kept file."""
     if not (parts[0].continued and parts[0].changes):
         return []
     spans: list[Any] = [parts[0].continued.kept.changes, *(part.changes for part in parts)]
@@ -1148,7 +1149,7 @@ def _accept_gap(gap: tuple[int, int], accepted: Sequence[tuple[int, int]]) -> st
 
 
 def rewrites(changes: Changes) -> list[Event]:
-    """Returns all deletes, and all puts of keys that an earlier event has."""
+    """Returns all deletes, and all puts of a key that appears in an earlier event."""
     first = {event.key: event for event in reversed(changes.items)}
     return [event for event in changes.items if not event.digest or first[event.key] is not event]
 
@@ -1313,7 +1314,7 @@ def _changes_lines(changes: Changes) -> list[tuple[str, str]]:
 
 
 def verdict(proven: Proven, parts: int = 1) -> str:
-    """Returns the words that follow the name of the file."""
+    """Returns the verdict that is printed after the file name, such as "holds ..."."""
     text, stated = "holds", proven.entries or proven.changes
     if proven.abandoned is not None:
         text += f" only in a history that was abandoned at slot {proven.abandoned}"
@@ -1338,7 +1339,7 @@ def verdict(proven: Proven, parts: int = 1) -> str:
 
 
 def continuation_text(continued: Continuation) -> str:
-    """Names the keys whose majority could have lied."""
+    """Describes the signers that an audit trusts."""
     def signers(slot: int, nodes: list[int]) -> str:
         others = ", ".join(map(str, nodes[:-1]))
         return f"{f'nodes {others} and' if others else 'node'} {nodes[-1]} at slot {slot}"
@@ -1352,7 +1353,7 @@ def continuation_text(continued: Continuation) -> str:
 
 
 def describe(proven: Proven) -> list[tuple[str, str]]:
-    """Returns labels and lines for people."""
+    """Returns (label, line) pairs that describe the proof."""
     block, head, request = proven.block, proven.head, proven.request
     lines = _entries_lines(proven.entries) if proven.entries else []
     lines += _changes_lines(proven.changes) if proven.changes else []
@@ -1394,7 +1395,7 @@ def _check_witness(vkey: str, head: Head) -> None:
 
 
 def _author_id(client: str) -> bytes:
-    """`who` is the public key of a client, or the name of a client without a key."""
+    """`client` is a client's public key, or the name of a client without a key."""
     is_key = re.fullmatch("[A-Za-z0-9+/]{43}=", client)
     return (base64.b64decode(client) if is_key
             else _sha256(b"cairn client ", os.fsencode(client)))[:16]
@@ -1528,8 +1529,8 @@ _FAILURES = {UsageError: (2, "usage"), NotFound: (3, "not_found"), ProofError: (
 
 
 def _attempt(function: Any, *arguments: Any) -> Any:
-    """Returns the result, or a copy of the error: its traceback would keep the file in memory.
-    An error in place of the first argument is passed on."""
+    """Returns the function's result, or a copy of its error: the traceback would keep the file in
+    memory. If the first argument is an error, returns that error without calling the function."""
     try:
         return arguments[0] if isinstance(arguments[0], Exception) else function(*arguments)
     except (UsageError, NotFound, ProofError) as error:

@@ -4,15 +4,17 @@
 //   const proven = await verify(bytes, 'cairn/…');   // throws ProofError
 //   await demand([proven], { prefix: 'audit/', appendOnly: true });
 //
-// The format is defined in cairn's src/core/chain/proof.h and statement.h, and the rules in proof_check.h and audit.h.
+// The format is defined in cairn's src/core/chain/proof.h and statement.h, and the rules in
+// proof_check.h and audit.h. A step is a block that changes the signers, and a leg is a signed head
+// with the steps that it covers.
 // Slots, sizes and times are BigInts; keys, values and hashes are Uint8Arrays.
 
 /* global globalThis */
 
 const MAX_PROOF_BYTES = 8 << 20;
-/** With indentation and CR LF. */
+/** Size limit of a file with one proof, which allows for indentation and CR LF. */
 export const MAX_FILE_BYTES = 2 * MAX_PROOF_BYTES;
-/** Of a file with several parts. */
+/** Size limit of a file with several parts. */
 export const MAX_AUDIT_BYTES = 256 << 20;
 const MAX_LINES = 1 << 16;
 const MAX_LEGS = 20000;
@@ -43,7 +45,7 @@ const WEAK_KEYS = new Set(['00'.repeat(32), `01${'00'.repeat(31)}`,
   '26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05']);
 const hasSmallOrder = (point) => WEAK_KEYS.has(hex([...point.subarray(0, 31), point[31] & 0x7f]));
 
-/** The next steps in messages. A form replaces them, so that they name its fields instead of the options of `cairn verify`. */
+/** The advice in error messages. verify.html overrides it to name fields instead of options. */
 export const advice = {
   option: (name) => `--${name}`,
   add: (name, value) => `add --${name} ${value}`,
@@ -52,7 +54,7 @@ export const advice = {
   skip: (first) => `get a new proof with --from ${first}, and verify it with --accept-gap 1-${first - 1n}`,
 };
 
-/** The file does not hold. `recovery` is a SLOT:HASH that the user may have to accept. */
+/** The proof is invalid. `recovery` is a SLOT:HASH that the user may have to accept. */
 export class ProofError extends Error {
   constructor(message, recovery = null) {
     super(message);
@@ -139,7 +141,7 @@ function decodeUtf8(bytes) {
   }
 }
 
-/** Quotes up to `most` untrusted bytes, and escapes control and invisible characters. */
+/** Quotes up to `maxBytes` untrusted bytes, and escapes control and invisible characters. */
 function quoteUpTo(bytes, maxBytes) {
   const shown = bytes.subarray(0, maxBytes);
   let text = '';
@@ -196,7 +198,7 @@ class Reader {
   end() { check(this.at === this.bytes.length, 'the proof has bytes left over'); }
 }
 
-/** A block commits to a transaction in which each value is replaced by its digest. */
+/** Parses a transaction. Its block commits to a copy in which digests replace the values. */
 class Transaction extends Reader {
   constructor(bytes, maxBytes = 0) {
     super(bytes);
@@ -269,11 +271,10 @@ class Transaction extends Reader {
   }
 }
 
-/** The number of leaves in the left subtree (RFC 6962, section 2.1). */
+/** Returns the number of leaves in the left subtree (RFC 6962, section 2.1). */
 const leftSubtreeSize = (size) => 1n << BigInt((size - 1n).toString(2).length - 1);
 const hashChildren = (left, right) => sha256([1], left, right);
 
-/** The root that follows from a leaf and its inclusion path. */
 async function rootFromInclusionPath(index, size, leaf, path) {
   check(index < size && (size > 1n) === (path.length > 0), 'a path of hashes has the wrong length');
   if (size === 1n) {
@@ -285,8 +286,8 @@ async function rootFromInclusionPath(index, size, leaf, path) {
 }
 
 /**
- * The old and the new root that follow from a consistency path. `root` is the old root as long as
- * the old tree may be a whole subtree, which paths omit.
+ * Returns the old and the new root that a consistency path implies. `root` is the old root while
+ * the old tree may be a complete subtree, which paths omit; otherwise it is null.
  */
 async function rootsFromConsistencyPath(old, size, root, path) {
   if (old === size) {
@@ -333,7 +334,7 @@ function formatRequest({ op, key, value, digest }, maxBytes) {
   return text + (op === 'txn' ? ` ${new Transaction(value, maxBytes).text}` : op === 'put' ? ` = ${quoteUpTo(value, maxBytes)}` : '');
 }
 
-/** Reads a request, and checks that the block has it. */
+/** Reads a request, and checks that the block contains it. */
 async function readRequest(reader, block) {
   const [index, isShown, record] = [reader.u32(), reader.flag(), new Reader(reader.string())];
   const version = record.u8();
@@ -354,7 +355,7 @@ async function readRequest(reader, block) {
   return { ...request, text: formatRequest(request, QUOTED_BYTES) };
 }
 
-/** Reads a block that changes who signs heads. */
+/** Reads a step: a block that changes the keys that sign heads. */
 async function readStep(reader) {
   const block = await readBlock(reader);
   const request = await readRequest(reader, block);
@@ -382,18 +383,18 @@ async function readStep(reader) {
   return step;
 }
 
-/** The keys that sign heads, as of the steps so far. */
+/** Tracks the keys that sign heads while the steps of a proof are applied. */
 class Signers {
   constructor() {
     this.last = 0n;
     this.regrouped = false;
     this.keys = new Map();
     this.steps = new Map();
-    this.gaps = [];  // The proof leaves out the steps in these slots.
+    this.gaps = [];  // The slot ranges whose steps the proof omits.
     this.statementKeys = null;
   }
 
-  /** Whether the step replaces so many keys that the others can't confirm it. */
+  /** Returns whether the step replaces so many keys that the remaining keys can't confirm it. */
   isRecovery(step) {
     return this.regrouped || step.replacesAll ? step.isMarkedRecovery : step.keys.size + (this.keys.size >> 1) + 1 > this.keys.size;
   }
@@ -418,7 +419,6 @@ class Signers {
   }
 }
 
-/** Splits a text at the first empty line. */
 function splitAtEmptyLine(text, message) {
   const gap = text.indexOf('\n\n');
   check(gap >= 0, message);
@@ -474,7 +474,7 @@ const unconfirmedKeysError = (step) => new ProofError(`the block at slot ${step.
   + ' as after `cairn restore`, `cairn recover` or `cairn key recover`. If that command printed the same value for your'
   + ` operator, accept the recovery ${step.name}`, step.name);
 
-/** Follows the changes of signers from the cluster key, and returns those of the last head. */
+/** Follows the changes of signers from the cluster key, and returns the last head's signers. */
 async function verifyLegs(reader, clusterKey, lastNote, accepted, acceptsAll) {
   const legs = reader.u32();
   check(legs > 0 && legs <= MAX_LEGS, 'the proof has no list of signers');
@@ -488,7 +488,7 @@ async function verifyLegs(reader, clusterKey, lastNote, accepted, acceptsAll) {
     while (steps.length < count) {
       steps.push(await readStep(reader));
     }
-    let trustedSteps = 0;  // The user knows the hashes of so many steps, which need no signatures.
+    let trustedSteps = 0;  // Number of steps that need no signatures: the user knows their hashes.
     if (!before) {
       check(count > 0 && clusterKey === `cairn/${hex(steps[0].block.hash)}`,
         'the proof does not begin with the block of the cluster key: it belongs to another cluster');
@@ -518,7 +518,7 @@ async function verifyLegs(reader, clusterKey, lastNote, accepted, acceptsAll) {
   return signers;
 }
 
-/** Checks that a majority has signed a statement of such a kind, and returns its reader. */
+/** Checks that a majority has signed a statement of one of `kinds`, and returns its reader. */
 async function verifyStatement(reader, note, signers, ...kinds) {
   const [body, { keys }] = [reader.string(), signers];
   signers.statementKeys = new Map();
@@ -601,7 +601,7 @@ const stepSlot = (name) => BigInt(name.split(':')[0]);
 const commonNodes = (keys, others) => [...keys.keys()].filter((node) => equalBytes(keys.get(node), others.get(node) ?? []));
 const bySize = (a, b) => (a.head.size <= b.head.size ? [a, b] : [b, a]);
 
-/** Whether the proof covers the slot of the step SLOT:HASH, and does not have that step. */
+/** Returns whether the proof covers the slot of the step SLOT:HASH but lacks that step. */
 function excludesStep({ head, signers }, name) {
   const slot = stepSlot(name);
   return slot < head.size && !signers.steps.has(name) && !signers.gaps.some(({ after, last }) => after < slot && slot <= last);
@@ -609,25 +609,30 @@ function excludesStep({ head, signers }, name) {
 
 const rootAt = ({ head, older, after }, size) => [head, older, after].find((each) => each?.size === size)?.root;
 
-/** Whether the larger head continues the smaller one. Undefined if the files do not show that. */
+/**
+ * Returns whether the larger head extends the smaller, or undefined if the proofs don't show it.
+ */
 function continues(a, b) {
   const [{ head }, newer] = bySize(a, b);
   const root = rootAt(newer, head.size);
   return root && equalBytes(root, head.root);
 }
 
-/** Whether those of the listed keys that are also in `keys` are a majority under the head. */
+/** Returns whether a majority of `listed` has signed the head with keys that are also in `keys`. */
 const hasMajority = (note, listed, keys) => verifyHead(note, note.split('\n', 1)[0], listed).then(
   (opened) => commonNodes(listed, keys).filter((node) => opened.signed.has(node)).length > listed.size >> 1, () => false);
 
-/** Whether `keys`, the signers before the slot `end`, confirm the proof or its later keys: by their own majority, and by that of an earlier list. */
+/**
+ * Checks whether `keys`, the signers before slot `end`, confirm the proof or its later keys.
+ * Returns [confirmed by a majority of `keys`, confirmed by a majority of an earlier list].
+ */
 async function confirmations({ head, signers }, keys, end) {
   const later = [...signers.steps.values()].find(({ block }) => block.slot >= end);
   return later ? [await hasMajority(later.note, keys, keys), await hasMajority(later.note, later.confirmingKeys, keys)]
     : [commonNodes(signers.statementKeys ?? keys, keys).length > keys.size >> 1 && await hasMajority(head.note, keys, keys), false];
 }
 
-/** Checks a proof against a trusted head, and notes whether it is abandoned or retired. */
+/** Checks a proof against a trusted head, and records whether it is abandoned or retired. */
 async function checkAgainstKnownHead(proven, known) {
   const [own, steps] = [proven, known].map(({ signers }) => [...signers.steps.values()]);
   check(own[0].name === steps[0].name, 'the head that you know belongs to another cluster');
@@ -683,7 +688,7 @@ export function splitParts(file) {
   return parts.length > 1 ? parts : [file];
 }
 
-/** Removes what mail programs and editors add around lines, where a proof has nothing. */
+/** Strips the white space and byte order marks that mail clients and editors add around lines. */
 function normalizeText(text) {
   const lines = trim(text).split('\n', MAX_LINES + 1);
   const normalized = `${lines.map(trim).join('\n')}\n`;
@@ -692,17 +697,21 @@ function normalizeText(text) {
 }
 
 /**
- * Returns what a proof file proves: `{ block, head, request, outcome, entries, changes, abandoned, retired }`.
- * Throws ProofError if the file does not hold, and another Error if it could not be judged.
+ * Returns what a proof file proves:
+ * `{ block, head, request, outcome, entries, changes, abandoned, retired }`.
+ * Throws ProofError if the proof is invalid, and another Error if it could not be checked.
  *
  * - `request` is null unless the file is a receipt.
- * - `outcome` is `{ revision, changes }`, or null if the receipt does not show what the request did. A
- *   change without a `digest` is a delete. If it has `last`, `count` keys from `key` to `last` were deleted.
- * - `entries` is null, or `{ from, to, revision, headRevision, next, items }`: all keys from `from` on and
- *   before `to` (empty: no end). If `next` is not empty, this part of the range ends before that key.
- * - `changes` is null, or has the same fields, with all puts and deletes from `begin` up to `revision`. `begin` and
- *   `next` are `[revision, offset]`. An item is `{ key, revision, time, author, digest, value }`; a delete has no digest.
- * - `abandoned` is null, or the slot at which a recovery left this history.
+ * - `outcome` is `{ revision, changes }`, or null if the receipt does not show what the request
+ *   did. A change without a `digest` is a delete. If it has `last`, `count` keys from `key` to
+ *   `last` were deleted.
+ * - `entries` is null, or `{ from, to, revision, headRevision, next, items }` with all keys in
+ *   [from, to); an empty `to` means no upper bound. If `next` is not empty, this part of the range
+ *   ends before that key.
+ * - `changes` is null, or has the same fields, with all puts and deletes from `begin` up to
+ *   `revision`. `begin` and `next` are `[revision, offset]`. An item is `{ key, revision, time,
+ *   author, digest, value }`; a delete has no digest.
+ * - `abandoned` is null, or the slot at which a recovery abandoned this history.
  * - `retired` is null, or the slot at which the signing keys were replaced.
  *
  * `clusterKey` is the line that `cairn key` prints, and `recoveries` are the values SLOT:HASH that
@@ -772,7 +781,7 @@ const summarizeList = ({ block, signers }) => ({ slot: block.slot, nodes: [...si
 const lastStep = ({ signers }) => [...signers.steps.values()].at(-1);
 const hasSameHead = (a, b) => a.head.size === b.head.size && equalBytes(a.head.root, b.head.root);
 
-/** Checks that the history extends the head. Returns its size in a list if the path is missing. */
+/** Checks that the proof extends the head `base`. Returns [its size] if the path is missing. */
 function checkExtends(proven, base, acceptUnlinked) {
   const [head, root, { size }] = [`the head of ${base.size} blocks`, rootAt(proven, base.size), proven.after];
   check(proven.head.size >= base.size, `it is older than ${head} that you have kept; for an earlier proof, name the audit's first file as ${advice.option('after')};`
@@ -784,7 +793,9 @@ function checkExtends(proven, base, acceptUnlinked) {
   return root ? [] : [size];
 }
 
-/** Checks that the history extends that of `base`, whose last keys confirm all later keys. */
+/**
+ * Checks that the proof extends `base`, and that the last keys of `base` confirm all later keys.
+ */
 async function checkAfter(proven, base, acceptUnlinked) {
   const [steps, first] = [[...proven.signers.steps.values()], lastStep(base)];
   for (const step of steps.filter(({ isClosing, block }) => isClosing && (block.slot > first.block.slot || block.time > first.block.time))) {
@@ -808,10 +819,10 @@ async function checkAfter(proven, base, acceptUnlinked) {
 }
 
 /**
- * Verifies proofs that continue `after`, a head or proof that you have verified earlier, and whose recoveries are in
- * `recoveries`. Each part must continue its history and its keys, directly or through other parts.
- * Returns what each part proves: pass that to demand().
- * Throws the first ProofError, unless `keepErrors` is set, which returns it in the part's position.
+ * Verifies proofs that continue `after`, a head or proof that you have verified earlier and whose
+ * recoveries are in `recoveries`. Each part must continue the history and the keys of `after`,
+ * directly or through other parts. Returns what each part proves; pass the result to demand().
+ * Throws the first ProofError, or with `keepErrors` returns each error at its part's index.
  *
  * @param {Array<Uint8Array | ArrayBuffer | string>} files
  * @param {string} clusterKey
@@ -823,7 +834,8 @@ export async function verifyAfter(files, clusterKey, after, { recoveries = [], k
   const bases = new Map([[kept.head.size, { ...kept, continued: { kept, list: summarizeList(lastStep(kept)), smallest: null, recovery, unlinked: [] } }]]);
   const [results, attempt] = [[], (promise) => promise.catch((error) => (keepErrors && error instanceof ProofError ? error : Promise.reject(error)))];
   for (const part of files.flatMap(splitParts)) {
-    results.push(await attempt(verifyProof(part, clusterKey, recoveries, true)));  // checkAfter() does not rely on the part's own recoveries.
+    // The part's own recoveries are accepted here, but checkAfter() does not rely on them.
+    results.push(await attempt(verifyProof(part, clusterKey, recoveries, true)));
   }
   const opened = [...results.entries()].filter(([, result]) => result.head);
   for (const [i, part] of opened.sort(([, a], [, b]) => Number(a.head.size - b.head.size || a.after.size - b.after.size))) {
@@ -842,7 +854,7 @@ function checkCurrent({ abandoned, retired }, mayBeRetired = false) {
   check(mayBeRetired || !retired, `its keys were retired at slot ${retired}; get a new proof`);
 }
 
-/** Returns a sentence if the head of `newer` continues that of `known`, and throws ProofError if it does not. */
+/** Returns a confirmation if the head of `newer` extends that of `known`, or throws ProofError. */
 export async function compareHeads(known, newer) {
   const [small, large] = [known.head.size, newer.head.size];
   check(small <= large, `its head of ${large} blocks is behind the known head of ${small} blocks`);
@@ -859,7 +871,7 @@ const isInAudit = (proven) => Boolean(proven.continued && proven.changes);
 const partStart = (part) => part.begin ?? part.from;
 const missingPartMessage = (at) => `the part that begins at ${Array.isArray(at) ? `revision ${at[0]}` : quoteKey(at)} is missing`;
 
-/** Returns the reason why sorted parts do not add up to their range, or null. */
+/** Returns the reason why the sorted parts do not cover their range exactly, or null. */
 function findCoverageError(parts, isAudit = false) {
   const [first, pairs] = [parts[0], parts.slice(1).map((part, i) => [parts[i], part]).filter(([{ next }]) => next.length > 0)];
   const [low, high] = (isAudit ? pairs : [[first, parts.at(-1)]]).find(([a, b]) => a.revision !== b.revision) ?? [];
@@ -887,8 +899,9 @@ function groupBy(items, nameOf) {
 }
 
 /**
- * Returns the indexes of the proofs that get one verdict: the parts of a range in their order, all changes of
- * a range in an audit, or a proof by itself. Pass each group to demand(), which checks that no part is missing.
+ * Groups the indexes of the proofs that share a verdict: the parts of a range in order, all changes
+ * of a range in an audit, or a single proof. Pass each group to demand(), which checks that no part
+ * is missing.
  */
 export function groupParts(proofs) {
   const stated = proofs.map((proven, index) => ({ ...statedRange(proven), index })).filter(({ items }) => items);
@@ -942,7 +955,7 @@ async function checkFile(proven, { slot, maxAge, author, ...unknown }) {
   check(slot === undefined || BigInt(slot) === block.slot, `the proof is for slot ${block.slot}`);
   if (maxAge !== undefined) {
     checkCurrent(proven, Boolean(retiredTime));
-    const signed = lowest([head.time, retiredTime || head.time]);  // Retired keys can sign any date.
+    const signed = lowest([head.time, retiredTime || head.time]);  // Retired keys can fake dates.
     check(signed + BigInt(maxAge) >= Math.floor(Date.now() / 1000), `its head was signed ${formatTime(signed * 1000000n)}, which is too long ago`);
     check(head.time - highest(BigInt(maxAge), CLOCK_SKEW_SECONDS) <= Math.floor(Date.now() / 1000),
       `its head was signed ${formatTime(head.time * 1000000n)}, which is in the future; check the clocks of this machine and of the nodes`);
@@ -954,7 +967,7 @@ async function checkFile(proven, { slot, maxAge, author, ...unknown }) {
   }
 }
 
-/** Returns the revisions that an audit skips between two proofs, or after its kept file. */
+/** Returns the revision ranges that an audit skips between two proofs, or after its kept file. */
 function findGaps(parts) {
   return (isInAudit(parts[0]) ? parts : []).flatMap(({ changes, continued }, i) => {
     const before = (parts[i - 1] ?? continued.kept).changes;
@@ -971,7 +984,7 @@ function acceptGap(gap, accepted) {
   return text;
 }
 
-/** Returns all deletes, and all puts of keys that an earlier event has. */
+/** Returns all deletes, and all puts of a key that appears in an earlier event. */
 export function rewrites(items) {
   const seen = new Set();
   return items.filter(({ key, digest }) => seen.size === seen.add(key.join()).size || !digest);
@@ -990,8 +1003,9 @@ function checkAppendOnly({ begin: [first], items, skippedAfter, revision: end },
 }
 
 /**
- * Two proofs may both extend the kept head and still exclude each other, and the first may show that the kept file's keys
- * are retired. Under the same head, no list can be invented.
+ * Returns an error message unless `part` was made after `before`. Two proofs may both extend the
+ * kept head and still contradict each other, and the first may show that the kept file's keys are
+ * retired. Under the same head, nobody can forge a list of signers.
  */
 function findLinkError(before, part) {
   const [start, trusted] = [[part, part.continued.base].find((each) => hasSameHead(each, before)), before.signers.last];
@@ -1000,8 +1014,8 @@ function findLinkError(before, part) {
 }
 
 /**
- * A job that runs twice makes overlapping proofs, so this follows the joints back from the last proof. Returns these parts
- * if they show all that the others show, and otherwise all.
+ * Drops the overlapping proofs that result when an audit job runs twice, by following the links
+ * back from the last proof. Returns all proofs if a dropped proof would show anything new.
  */
 function withoutRepeats(candidates) {
   if (!candidates.every(isInAudit)) {
@@ -1035,7 +1049,7 @@ function checkNewest(proven, { revision, headRevision }) {
     + ` if you ask about that past revision, ${advice.past(revision)}`);
 }
 
-/** Joins sorted parts. `last` are those of the last proof. */
+/** Joins sorted parts into one proof. `last` has the parts of the last proof. */
 function joinParts(parts, last) {
   const [[first], stated, all] = [parts, parts.map(statedRange), (list, name) => list.flatMap((each) => each[name] ?? [])];
   const { next, revision } = stated.at(-1) ?? {};
@@ -1047,9 +1061,10 @@ function joinParts(parts, last) {
 }
 
 /**
- * Joins one proof, or all parts of one range in any order, and checks the demands: `newest`, `at`, `prefix`, `absent` (a list),
- * `appendOnly`, `key`, `value`, `slot`, `maxAge` (seconds) and `author`, as in `cairn prove verify`. `acceptChanges` lists
- * pairs of a revision and a key, and `acceptGaps` pairs of revisions. Keys and values are strings or bytes.
+ * Joins one proof, or all parts of one range in any order, and checks the demands: `newest`, `at`,
+ * `prefix`, `absent` (a list), `appendOnly`, `key`, `value`, `slot`, `maxAge` (seconds) and
+ * `author`, as in `cairn prove verify`. `acceptChanges` lists pairs of a revision and a key, and
+ * `acceptGaps` lists pairs of revisions. Keys and values are strings or bytes.
  * Returns the joined proof. Throws ProofError, or TypeError if a demand does not apply.
  */
 export async function demand(unsorted, { newest, at, prefix, absent = [], appendOnly, key, value, maxAge, acceptChanges = [], acceptGaps = [], ...others } = {}) {
@@ -1144,7 +1159,7 @@ function changesLines({ from, to, revision, headRevision, begin, next, items }, 
   ];
 }
 
-/** Returns the words that follow the name of the file. */
+/** Returns the verdict that is printed after the file name, such as "holds". */
 export function verdict(proven, { parts = 1 } = {}) {
   const [{ abandoned, outcome, changes }, stated] = [proven, statedRange(proven)];
   return ['holds',
@@ -1160,7 +1175,7 @@ export function verdict(proven, { parts = 1 } = {}) {
       ...(proven.accepted ?? [])].map((caveat) => caveat && `; ${caveat}`)].filter(Boolean).join('');
 }
 
-/** Names the keys whose majority could have lied. Takes the field `continued` of a joined proof. */
+/** Describes the signers that an audit trusts. Takes the field `continued` of a joined proof. */
 export function continuationText({ kept, list, smallest, recovery }) {
   const signers = ({ slot, nodes }) => `${nodes.length > 1 ? `nodes ${nodes.slice(0, -1).join(', ')} and` : 'node'} ${nodes.at(-1)} at slot ${slot}`;
   return `the head of ${kept.head.size} blocks, trusting a majority of ${signers(list)}`
@@ -1168,7 +1183,10 @@ export function continuationText({ kept, list, smallest, recovery }) {
     + (recovery ? `; these keys rest on the recovery ${recovery}, which your operator must have confirmed` : '');
 }
 
-/** Returns pairs of a label and a line for people, with up to `most` bytes of each value. Show them as text, never as HTML. */
+/**
+ * Returns [label, line] pairs that describe the proof, with up to `most` bytes of each value. Show
+ * them as text, never as HTML.
+ */
 export function describe({ block, head, request, outcome, entries, changes, retired }, { most = QUOTED_BYTES } = {}) {
   const author = request?.author ? [['author', formatAuthor(request.author)]] : [];
   return [
